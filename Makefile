@@ -105,9 +105,9 @@ fuzz:
 		done; \
 	done
 
-# What the project promises about speed, beside what this machine reaches.
+# What the project promises about speed, beside what this machine reaches. ONLY=TOPIC measures a part of it.
 bench:
-	$(GO) run ./internal/bench
+	$(GO) run ./internal/bench $(ONLY)
 
 # No finding in very many seeds of the models that are meant to be right.
 soak:
