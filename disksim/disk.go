@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"io"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -291,13 +292,12 @@ func (v *view) List(prefix string) []string {
 		return nil
 	}
 	var names []string
-	i, _ := v.disk.find(prefix)
-	for _, e := range v.disk.entries[i:] {
-		if !strings.HasPrefix(e.name, prefix) {
-			break
-		}
+	first, _ := v.disk.find(prefix)
+	entries := v.disk.entries[first:]
+	entries = entries[:sort.Search(len(entries), func(i int) bool { return !strings.HasPrefix(entries[i].name, prefix) })]
+	for i, e := range entries {
 		if e.live != nil {
-			names = append(names, e.name)
+			names = append(slices.Grow(names, len(entries)-i), e.name)
 		}
 	}
 	return names

@@ -2,12 +2,10 @@ package harness
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/clock"
-	"github.com/seedbed-sim/seedbed/internal/layout"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -51,26 +49,22 @@ func (r *Run) coverFacts() {
 	for _, fact := range declared {
 		r.can(fact)
 	}
-	var counts layout.ByType[*Count]
-	count := func(fact any) *Count {
-		name := reflect.TypeOf(fact).Name()
-		if _, named := fact.(sim.Named); named {
-			return nil // each has a name of its own
+	r.World.WatchTypes(func(first sim.Fact) func(*sim.Step) {
+		if _, named := sim.Unscoped(first).(sim.Named); named { // each has a name of its own
+			return func(s *sim.Step) {
+				if name := sim.FactName(s.Payload); int(s.Node) <= r.Plan.Nodes && slices.Contains(declared, name) {
+					r.can(name).N++
+				}
+			}
 		}
-		if slices.Contains(declared, name) {
-			return r.can(name)
+		if !slices.Contains(declared, sim.FactName(first)) {
+			return nil
 		}
-		return new(Count)
-	}
-	r.World.Watch(func(s *sim.Step) {
-		if int(s.Node) > r.Plan.Nodes {
-			return
-		}
-		fact := sim.Unscoped(s.Payload)
-		if c := counts.Of(fact, count); c != nil {
-			c.N++
-		} else if name := sim.FactName(fact); slices.Contains(declared, name) {
-			r.can(name).N++
+		count := r.can(sim.FactName(first))
+		return func(s *sim.Step) {
+			if int(s.Node) <= r.Plan.Nodes {
+				count.N++
+			}
 		}
 	})
 }
@@ -92,37 +86,38 @@ func (r *Run) coverRoles() {
 // operation is no sign that the history has its kind at all.
 func (r *Run) coverOps() {
 	kinds, ops := r.Scenario.Space.OpKinds, r.Plan.Ops
-	ends := make([][2]int64, len(kinds)) // well, and not
-	for _, k := range kinds {
-		came := r.can(k.Kind)
-		for j := range ops {
-			if ops[j].Kind == k.Kind && clock.Time(ops[j].At) <= r.World.Now() {
-				came.N++
-			}
+	came := make([]*Count, len(kinds))
+	for i, k := range kinds {
+		came[i] = r.can(k.Kind)
+	}
+	kindOf := make([]int, len(ops)) // its place in kinds, or -1
+	for j := range ops {
+		if kindOf[j] = placeOf(kinds, ops[j].Kind); kindOf[j] >= 0 && clock.Time(ops[j].At) <= r.World.Now() {
+			came[kindOf[j]].N++
 		}
 	}
-	free := make(map[sim.NodeID]clock.Time) // by client: when it had done the one before
+	ends := make([][2]int64, len(kinds))          // well, and not
+	free := make([]clock.Time, r.World.Nodes()+1) // by client: when it had done the one before
+	next := 0                                     // the first of ops that is not past
 	for _, done := range r.World.History() {
 		late := free[done.Client] == done.Invoked
 		free[done.Client] = done.Ended
-		for len(ops) > 0 && clock.Time(ops[0].At) < done.Invoked {
-			ops = ops[1:]
+		for next < len(ops) && clock.Time(ops[next].At) < done.Invoked {
+			next++
 		}
-		kind, due := "", 0
-		for i := 0; i < len(ops) && clock.Time(ops[i].At) == done.Invoked; i++ {
-			if r.Plan.ClientNode(ops[i].Client) == done.Client {
-				kind = ops[i].Kind
+		kind, due := -1, 0
+		for j := next; j < len(ops) && clock.Time(ops[j].At) == done.Invoked; j++ {
+			if r.Plan.ClientNode(ops[j].Client) == done.Client {
+				kind = kindOf[j]
 				due++
 			}
 		}
-		i := slices.IndexFunc(kinds, func(k nemesis.OpKind) bool { return k.Kind == kind })
-		if late || due != 1 || i < 0 {
-			continue
-		}
-		if done.Outcome == sim.OK {
-			ends[i][0]++
-		} else {
-			ends[i][1]++
+		switch {
+		case late || due != 1 || kind < 0:
+		case done.Outcome == sim.OK:
+			ends[kind][0]++
+		default:
+			ends[kind][1]++
 		}
 	}
 	for i, k := range kinds {
@@ -134,6 +129,16 @@ func (r *Run) coverOps() {
 		}
 		r.can(k.Kind + ": not ok").N += ends[i][1]
 	}
+}
+
+// placeOf finds a kind of operation, or returns -1. slices.IndexFunc would copy each kind for each operation.
+func placeOf(kinds []nemesis.OpKind, name string) int {
+	for i := range kinds {
+		if kinds[i].Kind == name {
+			return i
+		}
+	}
+	return -1
 }
 
 // coverage is all that can come, with a zero for what did not.

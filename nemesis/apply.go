@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
-	"github.com/seedbed-sim/seedbed/internal/layout"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -53,54 +51,36 @@ func Apply(stage Stage, p Plan) {
 	if on.Roles == nil {
 		on.Roles = &Roles{}
 	}
-	type deed struct {
-		at     time.Duration
-		strike bool
-		do     func()
-	}
-	deeds := make([]deed, 0, 2*len(p.Faults))
-	for _, e := range p.Faults {
-		if e.waits() {
-			deeds = append(deeds, deed{e.At, true, func() { on.await(e) }})
-			continue
-		}
-		var heal func()
-		deeds = append(deeds, deed{e.At, true, func() { heal = on.aim(e, sim.Nobody, min(e.Until, p.Duration)) }})
-		if e.Until != 0 && e.Until != Forever {
-			deeds = append(deeds, deed{e.Until, false, func() {
-				if heal != nil {
-					heal()
+	// The events of one instant run in the order in which the world got them, so it gets all healings first.
+	heals := make([]func(), len(p.Faults))
+	for i, e := range p.Faults {
+		if e.Until != 0 && e.Until != Forever && !e.waits() {
+			stage.World.At(clock.Time(e.Until), func() {
+				if heals[i] != nil {
+					heals[i]()
 				}
-			}})
+			})
 		}
 	}
-	slices.SortStableFunc(deeds, func(a, b deed) int {
-		switch {
-		case a.at != b.at:
-			return cmp.Compare(a.at, b.at)
-		case a.strike == b.strike:
-			return 0
-		case b.strike:
-			return -1
-		}
-		return 1
-	})
-	for _, d := range deeds {
-		stage.World.At(clock.Time(d.at), d.do)
+	for i, e := range p.Faults {
+		stage.World.At(clock.Time(e.At), func() {
+			if e.waits() {
+				on.await(e)
+			} else {
+				heals[i] = on.aim(e, sim.Nobody, min(e.Until, on.plan.Duration))
+			}
+		})
 	}
 }
 
 // Scene is what a fault strikes: the stage of a plan, and what the plan's other faults have done there.
 type Scene struct {
 	Stage
-	plan     *Plan
-	steps    int         // that faults have made, or would have as parts of others
-	nodes    []nodeState // by NodeID
-	part     bool        // what happens is part of a fault of all nodes, which has made its step
-	triggers []*trigger  // that wait, in order of their faults
-	ears     []*trigger  // that are told of each fact of a type
-	watching bool        // facts are looked at
-	names    layout.ByType[string]
+	plan    *Plan
+	steps   int                 // that faults have made, or would have as parts of others
+	nodes   []nodeState         // by NodeID
+	part    bool                // what happens is part of a fault of all nodes, which has made its step
+	awaited map[string]*awaited // by the name of a fact
 }
 
 // aim has an event's fault strike whom it is aimed at. If there is nobody, or the node is down, the fault is moot. Faults
@@ -226,72 +206,66 @@ func (on *Scene) await(e Event) {
 		on.Roles.wait(role, strike)
 		return
 	}
-	on.triggers = append(on.triggers, &trigger{e.On.Fact, strike})
-	on.watch()
+	a := on.awaiting(e.On.Fact)
+	a.triggers = append(a.triggers, strike)
 }
 
 // listen has a fault told of whoever states a fact of this type, each time, until it is deaf.
 func (on *Scene) listen(fact string, tell func(id sim.NodeID)) (deaf func()) {
-	ear := &trigger{fact, func(id sim.NodeID) bool {
-		tell(id)
-		return true
-	}}
-	on.ears = append(on.ears, ear)
-	on.watch()
+	a := on.awaiting(fact)
+	a.ears = append(a.ears, &tell)
 	return func() {
-		if i := slices.Index(on.ears, ear); i >= 0 {
-			on.ears = slices.Delete(on.ears, i, i+1)
+		if i := slices.Index(a.ears, &tell); i >= 0 {
+			a.ears = slices.Delete(a.ears, i, i+1)
 		}
 	}
 }
 
-func (on *Scene) watch() {
-	if !on.watching {
-		on.watching = true
-		on.World.Watch(on.fact)
+// awaited has the faults that wait for the facts of one name.
+type awaited struct {
+	triggers []func(sim.NodeID) bool // that strike once, in order of their faults; false: too late
+	ears     []*func(sim.NodeID)     // that are told of each
+}
+
+// awaiting returns who waits for a fact. Facts are watched from the first call on.
+func (on *Scene) awaiting(fact string) *awaited {
+	if on.awaited == nil {
+		on.awaited = make(map[string]*awaited)
+		on.World.WatchTypes(on.watcherOf)
+	}
+	if on.awaited[fact] == nil {
+		on.awaited[fact] = &awaited{}
+	}
+	return on.awaited[fact]
+}
+
+func (on *Scene) watcherOf(first sim.Fact) func(*sim.Step) {
+	if _, named := sim.Unscoped(first).(sim.Named); named { // each has a name of its own
+		return func(s *sim.Step) {
+			if a := on.awaited[sim.FactName(s.Payload)]; a != nil && int(s.Node) <= on.plan.Nodes {
+				a.stated(s.Node)
+			}
+		}
+	}
+	a := on.awaiting(sim.FactName(first))
+	return func(s *sim.Step) {
+		if len(a.triggers)+len(a.ears) > 0 && int(s.Node) <= on.plan.Nodes {
+			a.stated(s.Node)
+		}
 	}
 }
 
-// trigger is a fault that waits for a fact.
-type trigger struct {
-	fact   string
-	strike func(sim.NodeID) bool // false: too late
-}
-
-// fact tells whoever listens, and sets off the first fault that waits for it.
-func (on *Scene) fact(s *sim.Step) {
-	if len(on.triggers)+len(on.ears) == 0 || int(s.Node) > on.plan.Nodes {
-		return
+// stated tells whoever listens that a node has stated the fact, and sets off the first fault that waits for it.
+func (a *awaited) stated(by sim.NodeID) {
+	for _, tell := range a.ears {
+		(*tell)(by)
 	}
-	fact, id := sim.Unscoped(s.Payload), s.Node // a Watch reuses its Step
-	name := on.names.Of(fact, typeOfFact)
-	if name == "" {
-		name = sim.FactName(fact)
-	}
-	for _, ear := range on.ears {
-		if ear.fact == name {
-			ear.strike(id)
-		}
-	}
-	for i := 0; i < len(on.triggers); {
-		w := on.triggers[i]
-		if w.fact != name {
-			i++
-			continue
-		}
-		on.triggers = slices.Delete(on.triggers, i, i+1)
-		if w.strike(id) {
+	for len(a.triggers) > 0 {
+		strike := a.triggers[0]
+		if a.triggers = a.triggers[1:]; strike(by) {
 			return
 		}
 	}
-}
-
-// typeOfFact is what all facts of a type are called; empty if each has a name of its own.
-func typeOfFact(fact any) string {
-	if _, named := fact.(sim.Named); named {
-		return ""
-	}
-	return sim.FactName(fact)
 }
 
 // nodeState is a node as faults have left it. It only knows of what faults did.

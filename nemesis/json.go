@@ -278,7 +278,9 @@ func (c *Codec) fault(f *Fault) {
 			c.fail("%T is no fault of a registered kind", *f)
 		}
 		c.field("kind", func() {
-			c.text(&name)
+			if c.text(&name); k != nil && k.Name == name {
+				return
+			}
 			if k = kindNamed(name); k == nil {
 				c.fail("%s is not a kind of fault; there are %s; that of another module must be registered in this program",
 					quote(name), strings.Join(FaultNames(), ", "))

@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unsafe"
 
+	"github.com/seedbed-sim/seedbed/internal/layout"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -16,7 +18,7 @@ import (
 var kinds []*kind
 
 // byType has them by the types of their faults.
-var byType = map[reflect.Type]*kind{}
+var byType = map[unsafe.Pointer]*kind{}
 
 // kind is a Kind whose functions take faults of any type, and must be given those of its own.
 type kind struct {
@@ -58,7 +60,7 @@ func register[F Fault](k Kind[F]) {
 	}
 	kinds = append(kinds, added)
 	slices.SortFunc(kinds, func(a, b *kind) int { return cmp.Compare(a.Name, b.Name) })
-	byType[of] = added
+	byType[layout.TypeOf(zero)] = added
 }
 
 // ofAny is the kind with functions that take any Fault.
@@ -171,4 +173,4 @@ func registered(f Fault) *kind {
 }
 
 // kindOf returns nil for a nil Fault, and for one of a kind that is not registered.
-func kindOf(f Fault) *kind { return byType[reflect.TypeOf(f)] }
+func kindOf(f Fault) *kind { return byType[layout.TypeOf(f)] }

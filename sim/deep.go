@@ -65,43 +65,66 @@ type part struct {
 	offset uintptr
 }
 
-// shapes remembers shapes by type for all worlds of the process, recent those
-// met last by the first word of an interface: both are pure functions.
+// shapes remembers shapes by type for all worlds of the process, and met by the first word of an interface, which is faster: both are pure
+// functions. Nothing ever leaves met, so workers only read it once they have seen their types.
 var (
-	shapes sync.Map                         //seedbed:ok sync only a memory of a pure function
-	recent [256]atomic.Pointer[recentShape] //seedbed:ok sync see shapes
+	shapes  sync.Map   //seedbed:ok sync only a memory of a pure function
+	meeting sync.Mutex //seedbed:ok sync held by whoever writes to met
+	met     [1 << metBits]metType
 )
 
-type recentShape struct {
-	typ unsafe.Pointer
-	*shape
+const (
+	metBits  = 11
+	metTries = 8 // slots that a type may be in
+)
+
+// metType is a slot of met. The other fields are set before typ is, and never again.
+type metType struct {
+	typ   atomic.Pointer[byte] //seedbed:ok sync see shapes
+	id    uint64               // that of the shape: each step asks for it
+	shape *shape
 }
+
+func (m *metType) is() unsafe.Pointer { return unsafe.Pointer(m.typ.Load()) } //seedbed:ok sync see shapes
 
 // shapeOf returns the shape of what v holds, which is not nil.
 func shapeOf(v any) *shape {
-	typ := (*layout.Interface)(unsafe.Pointer(&v)).Type
-	if s := lately(typ); s != nil {
+	typ := layout.TypeOf(v)
+	if s := known(typ); s != nil {
 		return s
 	}
-	return met(typ, reflect.TypeOf(v))
+	return meet(typ, reflect.TypeOf(v))
 }
 
 func slot(typ unsafe.Pointer) uint64 {
-	return uint64(uintptr(typ)) * 0x9e3779b97f4a7c15 >> 56 //seedbed:ok address chooses a cache slot, never a value
+	return uint64(uintptr(typ)) * 0x9e3779b97f4a7c15 >> (64 - metBits) //seedbed:ok address chooses a cache slot, never a value
 }
 
-// lately returns the shape for the first word of an interface if it was among
-// those met last, or nil.
-func lately(typ unsafe.Pointer) *shape {
-	if r := recent[slot(typ)].Load(); r != nil && r.typ == typ { //seedbed:ok sync see shapes
-		return r.shape
+// known returns the shape for the first word of an interface if met has it, or nil.
+func known(typ unsafe.Pointer) *shape {
+	for i := range uint64(metTries) {
+		if m := &met[slot(typ)^i]; m.is() == typ {
+			return m.shape
+		}
 	}
 	return nil
 }
 
-func met(typ unsafe.Pointer, t reflect.Type) *shape {
+// meet returns the shape of a type that was not known, and enters it in met if there is room.
+func meet(typ unsafe.Pointer, t reflect.Type) *shape {
 	s := newShape(t)
-	recent[slot(typ)].Store(&recentShape{typ, s}) //seedbed:ok sync see shapes
+	meeting.Lock()         //seedbed:ok sync see shapes
+	defer meeting.Unlock() //seedbed:ok sync see shapes
+	for i := range uint64(metTries) {
+		m := &met[slot(typ)^i]
+		if m.is() == nil {
+			m.id, m.shape = s.id, s
+			m.typ.Store((*byte)(typ)) //seedbed:ok sync see shapes
+		}
+		if m.is() == typ {
+			break
+		}
+	}
 	return s
 }
 
@@ -200,9 +223,9 @@ func (s *shape) hash(h uint64, p unsafe.Pointer, depth int) uint64 {
 		if in.Type == nil {
 			return Mix(h)
 		}
-		held := lately(in.Type)
+		held := known(in.Type)
 		if held == nil {
-			held = met(in.Type, reflect.NewAt(s.typ, p).Elem().Elem().Type())
+			held = meet(in.Type, reflect.NewAt(s.typ, p).Elem().Elem().Type())
 		}
 		return held.hash(Mix(h^held.name), in.Value(held.direct), depth+1)
 	case reflect.Pointer:

@@ -111,7 +111,7 @@ func (n *incarnation) spend(kind Kind, payload any) {
 func (n *incarnation) delay(d time.Duration) { n.depart = n.depart.Add(d) }
 
 func (w *World) invoked(n *incarnation, op *Op) {
-	w.step(KindInvoke, n.id, Nobody, 0, n.lamport, w.types.of(op.Input))
+	w.step(KindInvoke, n.id, Nobody, 0, n.lamport, op.Input, 0)
 	op.ID, op.Call, op.Invoked = int(w.counts[KindInvoke])-1, w.steps, w.now
 	if !w.hosted { // which may go on for years
 		w.history = append(w.history, op)
@@ -131,7 +131,7 @@ func (w *World) returned(n *incarnation, op *Op, outcome Outcome, output any) {
 	if op.Outcome != Pending || outcome == Pending {
 		return
 	}
-	w.step(KindReturn, n.id, Nobody, 0, n.lamport, w.types.of(output)+uint64(outcome))
+	w.step(KindReturn, n.id, Nobody, 0, n.lamport, output, uint64(outcome))
 	op.Outcome, op.Return, op.Ended = outcome, w.steps, w.now
 	if outcome == OK {
 		op.Output = output
@@ -143,7 +143,7 @@ func (w *World) returned(n *incarnation, op *Op, outcome Outcome, output any) {
 
 // synced is the completion of a sync.
 func (w *World) synced(n *incarnation, token uint64, err any) {
-	w.step(KindSync, n.id, Nobody, 0, n.lamport, w.types.of(err))
+	w.step(KindSync, n.id, Nobody, 0, n.lamport, err, 0)
 	if w.watched {
 		w.detail.step(w, KindSync, n, err)
 	}
@@ -153,7 +153,7 @@ func (w *World) synced(n *incarnation, token uint64, err any) {
 
 // mark is a step without payload.
 func (w *World) mark(kind Kind, n *incarnation) {
-	w.step(kind, n.id, Nobody, 0, n.lamport, 0)
+	w.step(kind, n.id, Nobody, 0, n.lamport, nil, 0)
 	if w.watched {
 		w.detail.step(w, kind, n, nil)
 	}

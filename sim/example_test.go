@@ -69,6 +69,16 @@ func Example() {
 	// 5.001s n1 hears n2
 }
 
+// A watcher of one type of facts gets them with that type.
+func ExampleOn() {
+	world := sim.New(sim.Config{Seed: 1})
+	monitor := world.Add(func(sim.NodeID) sim.Node { return &Monitor{} })
+	world.Add(func(sim.NodeID) sim.Node { return &Beacon{Monitor: monitor} })
+	sim.On(world, func(s *sim.Step, f Heard) { fmt.Println(s.Node, "hears", f.Node) })
+	world.RunUntil(clock.Time(time.Second))
+	// Output: n1 hears n2
+}
+
 // A client in blocking style asks an echo, which is one as well.
 func ExampleSpawn() {
 	world := sim.New(sim.Config{Seed: 1})

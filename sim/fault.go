@@ -78,6 +78,9 @@ func (w *World) crash(n *incarnation) {
 	w.running = running
 }
 
+// mostRetired bounds the nodes of a run that is over whose queues are kept for the next one.
+const mostRetired = 32
+
 // end makes the incarnation void.
 func (n *incarnation) end() {
 	n.guard = guardDown | guardVoid
@@ -92,8 +95,8 @@ func (n *incarnation) end() {
 				n.w.drop(in.from, n.id, in.seq, in.lamport, in.source, in.msg)
 			}
 		}
-		if !n.w.stopped {
-			n.w.retired = append(n.w.retired, r.emptied())
+		if q := &n.w.queue; !n.w.stopped || len(q.retired) < mostRetired {
+			q.retired = append(q.retired, r.emptied())
 		}
 	}
 }

@@ -5,9 +5,6 @@ import (
 	"math/bits"
 	"path"
 	"reflect"
-	"unsafe"
-
-	"github.com/seedbed-sim/seedbed/internal/layout"
 )
 
 // hashStart is the hash of a run without steps.
@@ -19,34 +16,6 @@ func hashStep(h, at, who, packet, lamport, typ uint64) uint64 {
 	h1, l1 := bits.Mul64(at^0x13198a2e03707344, who^0xa4093822299f31d0)
 	h2, l2 := bits.Mul64(packet^0x082efa98ec4e6c89, (lamport+typ)^0x452821e638d01377)
 	return (bits.RotateLeft64(h, 29)^h1^l2)*0xbe5466cf34e90c6d ^ l1 ^ h2
-}
-
-// typeIDs maps the dynamic type of a value to a hash of its name, which is
-// stable over builds and processors. A cache on the type's address makes it a
-// load and a compare. Where two types meet in a slot, the one beside it has the
-// other: how many meet depends on the addresses that a build gives them.
-type typeIDs struct {
-	types [512]unsafe.Pointer
-	ids   [512]uint64
-}
-
-// of returns the id of v's type; 0 for nil.
-func (t *typeIDs) of(v any) uint64 {
-	typ := (*layout.Interface)(unsafe.Pointer(&v)).Type
-	if typ == nil {
-		return 0
-	}
-	i := uint64(uintptr(typ)) * 0x9e3779b97f4a7c15 >> 55 //seedbed:ok address chooses a cache slot, never a value
-	if t.types[i] == typ {
-		return t.ids[i]
-	}
-	beside := i ^ 1
-	if t.types[beside] == typ {
-		return t.ids[beside]
-	}
-	t.types[beside], t.ids[beside] = t.types[i], t.ids[i]
-	t.types[i], t.ids[i] = typ, shapeOf(v).id
-	return t.ids[i]
 }
 
 // TypeName returns the stable name of v's type, package path included.

@@ -9,31 +9,20 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The id of a type is that of its name, however many types fall on one slot of
-// the cache, and in whichever order they are asked for.
+// The id of a type is that of its name, also where types share slots of the cache, or find none.
 func TestTypeIDsDoNotDependOnTheCache(t *testing.T) {
+	t.Cleanup(func() { clear(met[:]) }) // so that benchmarks find room again
 	var values []any
-	for n := range 1000 { // far more than slots, so that all of them are shared
-		values = append(values, reflect.Zero(reflect.ArrayOf(n, reflect.TypeFor[int8]())).Interface())
+	for n := range 2 * len(met) {
+		values = append(values, reflect.Zero(reflect.ArrayOf(n, reflect.TypeFor[struct{}]())).Interface())
 	}
 	values = append(values, 1, "x", t, struct{}{}, &struct{ A int }{}, []NodeID{1}, NodeID(1))
-	shared := map[int]int{}
-	var forth, back typeIDs
-	for round := range 3 {
-		for i, v := range values {
-			require.Equal(t, stringHash(TypeName(v)), forth.of(v), "%T in round %d", v, round)
-			require.Equal(t, stringHash(TypeName(v)), forth.of(v), "%T again", v)
-			other := values[len(values)-1-i]
-			require.Equal(t, stringHash(TypeName(other)), back.of(other), "%T", other)
+	for round := range 2 {
+		for _, v := range values {
+			require.Equal(t, stringHash(TypeName(v)), shapeOf(v).id, "%T in round %d", v, round)
 		}
+		slices.Reverse(values)
 	}
-	for i := range forth.types {
-		if forth.types[i] != back.types[i] {
-			shared[i]++
-		}
-	}
-	assert.NotEmpty(t, shared, "the caches differ, their answers do not")
-	assert.EqualValues(t, 0, forth.of(nil))
 }
 
 type named struct{}

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
@@ -109,7 +110,7 @@ func (n *incarnation) receive(from NodeID, msg Message, id, lamport uint64, of s
 	w := n.w
 	n.lamport = max(n.lamport, lamport) + 1
 	n.depart = w.now
-	w.step(KindDeliver, n.id, from, id, n.lamport, w.types.of(msg))
+	w.step(KindDeliver, n.id, from, id, n.lamport, msg, 0)
 	w.running, w.handler = n, w.steps
 	if w.watched {
 		msg = w.detail.received(w, n, from, id, of, msg)
@@ -128,7 +129,7 @@ func (n *incarnation) timeout(t Timer, cause uint64) {
 	w := n.w
 	n.lamport++
 	n.depart = w.now
-	w.step(KindTimer, n.id, Nobody, 0, n.lamport, w.timer.hash(t))
+	w.step(KindTimer, n.id, Nobody, 0, n.lamport, nil, w.timer.hash(t))
 	w.running, w.handler = n, w.steps
 	if w.watched {
 		w.detail.timer(w, n, t, cause)
@@ -288,18 +289,18 @@ func (n *incarnation) Logf(format string, args ...any) {
 
 // fact is the step of a fact that departs.
 func (w *World) fact(n *incarnation, fact Fact) {
-	w.step(KindFact, n.id, Nobody, 0, n.lamport, w.types.of(fact))
+	w.step(KindFact, n.id, Nobody, 0, n.lamport, fact, 0)
 	if w.watched {
 		w.detail.step(w, KindFact, n, fact)
 	}
-	if len(w.watchers) == 0 {
+	if len(w.watchers.all) == 0 {
 		return
 	}
 	// Field by field: the others are zero in every step of a fact.
 	seen := &w.seen
 	seen.N, seen.At, seen.Kind, seen.Node = w.steps, w.now, KindFact, n.id
 	seen.Incarnation, seen.Lamport, seen.Payload = n.number, n.lamport, fact
-	for _, f := range w.watchers {
+	for _, f := range w.watchers.of(fact) {
 		f(&w.seen)
 	}
 }
@@ -346,11 +347,13 @@ func (q *fifo[T]) all() []T    { return q.items[q.head:] }
 
 func (q *fifo[T]) remove(i int) {
 	i += q.head
-	q.items = append(q.items[:i], q.items[i+1:]...)
+	q.items = slices.Delete(q.items, i, i+1)
 }
 
 func (q *fifo[T]) pop() T {
+	var gone T // what it pointed to may go
 	t := q.items[q.head]
+	q.items[q.head] = gone
 	if q.head++; q.empty() {
 		q.items, q.head = q.items[:0], 0
 	}
@@ -359,7 +362,7 @@ func (q *fifo[T]) pop() T {
 
 // emptied returns the queue's memory, as a queue without items.
 func (q *fifo[T]) emptied() fifo[T] {
-	clear(q.items[:cap(q.items)]) // what they pointed to may go
+	clear(q.all())
 	return fifo[T]{items: q.items[:0]}
 }
 
@@ -374,12 +377,13 @@ func (n *incarnation) slow() *rare {
 // newRare takes the memory of an incarnation that has ended, if there is one: queues of nodes that boot again and again would
 // each grow to their size anew.
 func (w *World) newRare() *rare {
-	last := len(w.retired) - 1
+	retired := w.queue.retired
+	last := len(retired) - 1
 	if last < 0 {
 		return &rare{}
 	}
-	r := w.retired[last]
-	w.retired = w.retired[:last]
+	r := retired[last]
+	retired[last], w.queue.retired = nil, retired[:last]
 	return r
 }
 

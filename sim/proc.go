@@ -150,11 +150,21 @@ func (s *spawned) Start(env Env) {
 	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) { //seedbed:ok coroutine one runs at a time, and only inside a handler
 		s.proc.yield = yield
 		defer keepStack()
+		growStack(0)
 		env.base().w.number(func() { s.body(s.proc) })
 	})
 	r := env.base().slow()
 	r.ends = append(r.ends, s.end)
 	s.resume()
+}
+
+// growStack has a new coroutine's stack grow while it has few frames. It would anyway, as the engine and all watchers run on it: but then
+// in several steps, each of which moves all frames.
+//
+//go:noinline
+func growStack(i int) byte {
+	var room [4 << 10]byte
+	return room[i]
 }
 
 // bodyPanic is a panic of a body with its stack, which the coroutine's end

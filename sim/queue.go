@@ -42,8 +42,8 @@ type entry struct {
 // in a slot, and an item moves down at most one level per factor of 256 of its
 // delay, so that the cost does not grow with the number pending. The slot that
 // is due is sorted as a whole, in a time that hardly grows with its number, and
-// what is inserted into it after that is kept as a heap. Only items are ever
-// compared; entries rest where they are.
+// what is inserted into it after that is kept as a heap, unless little of it is
+// left. Only items are ever compared; entries rest where they are.
 type queue struct {
 	memory
 
@@ -61,13 +61,14 @@ type queue struct {
 	counts []int32 // scratch, see sort
 }
 
-// memory is what a queue grows. It outlives the world: a sweep runs many worlds, one after the other, that need about as much.
+// memory is what the queues of a world grow. It outlives the world: a sweep runs many worlds, one after the other, that need about as much.
 type memory struct {
 	pool    pages[entry]
 	bunches pages[bunch] // of the wheel's slots
 	bundles pages[bundle]
-	run     []item // in order
-	near    []item // 4-ary heap by less
+	run     []item  // in order
+	near    []item  // 4-ary heap by less
+	retired []*rare // of incarnations that have ended, see newRare
 }
 
 // spare holds memories that are empty. Which one a world gets changes nothing in it.
@@ -118,7 +119,7 @@ func (q *queue) init(ties uint64) {
 	if m, ok := spare.Get().(*memory); ok { //seedbed:ok sync as above
 		q.memory = *m
 	} else {
-		q.near = make([]item, 0, 16)
+		q.run, q.near = make([]item, 0, 64), make([]item, 0, 64)
 	}
 }
 
@@ -126,11 +127,11 @@ func (q *queue) init(ties uint64) {
 func (q *queue) close() {
 	m := q.memory
 	*q = queue{ties: q.ties, ahead: math.MaxInt}
-	if max(m.pool.n, m.bunches.n, m.bundles.n) > many {
+	if max(m.pool.n, m.bunches.n, m.bundles.n) > many || len(m.retired) > mostRetired {
 		return
 	}
 	for _, page := range m.pool.list {
-		clear(page[:]) // what the entries point to may go
+		clear(page) // what the entries point to may go
 	}
 	m.pool.empty()
 	m.bunches.empty()
@@ -143,7 +144,7 @@ func (q *queue) close() {
 func (q *queue) push(it item) {
 	slot := int64(it.at) >> slotBits
 	if slot <= q.current {
-		q.up(&it)
+		q.pushDue(it)
 		return
 	}
 	k := uint(63-bits.LeadingZeros64(uint64(slot^q.current))) / digitBits
@@ -173,6 +174,21 @@ func (q *queue) push(it item) {
 	s.n++
 	l.words |= 1 << (digit / 64)
 	l.used[digit/64] |= 1 << (digit % 64)
+}
+
+// pushDue inserts an item of the slot that is due. In small worlds few are left there, and to move them aside costs less than a heap.
+func (q *queue) pushDue(it item) {
+	i := len(q.run)
+	if i-q.head >= few || i == cap(q.run) {
+		q.up(&it)
+		return
+	}
+	run := q.run[:i+1]
+	for ; i > q.head && q.less(&it, &run[i-1]); i-- {
+		run[i] = run[i-1]
+	}
+	run[i] = it
+	q.run = run
 }
 
 // pop removes the first item, if there is one up to time until, or else returns
@@ -471,7 +487,7 @@ func (q *queue) down(it *item) {
 
 // pages is memory for values that have numbers, from 1, and never move.
 type pages[T any] struct {
-	list []*[pageSize]T
+	list [][]T   // not pointers to arrays: Go would read the beginning of a page each time, to see that it is not nil
 	n    int32   // the highest number so far
 	free []int32 // numbers of values that are free
 }
@@ -494,7 +510,7 @@ func (p *pages[T]) alloc() int32 {
 
 func (p *pages[T]) grow() int32 {
 	if p.n++; int(p.n)/pageSize >= len(p.list) {
-		p.list = append(p.list, new([pageSize]T))
+		p.list = append(p.list, make([]T, pageSize))
 	}
 	return p.n
 }

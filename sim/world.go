@@ -26,12 +26,10 @@ type World struct {
 	queue   queue
 	nodes   []*incarnation // by NodeID: each node's last incarnation; nodes[0] runs world events
 	unborn  []incarnation  // of nodes to come
-	retired []*rare        // of incarnations that have ended, see newRare
 	network Network
 	fetcher fetcher // network, if it is one
 	packet  Packet  // scratch, for calls of network
 	held    held
-	types   typeIDs
 	fetches uint64          // what fetch has seen: nothing
 	ids     [fetched]NodeID // scratch, for fetch
 	timer   timerName
@@ -40,7 +38,7 @@ type World struct {
 	running *incarnation // whose handler runs, or ran last
 
 	config    Config
-	watchers  []func(*Step)
+	watchers  watchers
 	seen      Step // scratch, for watchers
 	violation *Violation
 	history   []*Op
@@ -312,7 +310,7 @@ func (w *World) input(from, to NodeID, msg Message) {
 
 // drop is the step of a lost packet.
 func (w *World) drop(from, to NodeID, id, lamport uint64, of source, msg Message) {
-	w.step(KindDrop, to, from, id, lamport, w.types.of(msg))
+	w.step(KindDrop, to, from, id, lamport, msg, 0)
 	if w.watched {
 		w.detail.record(w, KindDrop, w.nodes[to], from, id, of, msg)
 	}
@@ -330,9 +328,6 @@ func (w *World) event(origin *incarnation, t clock.Time, f func()) {
 	e.msg, e.to = f, Nobody
 	w.queue.push(item{t, origin.seq << copyBits, i, origin.id})
 }
-
-// Watch has f called for each fact when it departs. The Step is reused.
-func (w *World) Watch(f func(s *Step)) { w.watchers = append(w.watchers, f) }
 
 // Fail stops the run at this step: the property does not hold. The first call
 // of a run counts.
@@ -360,17 +355,24 @@ func (w *World) stop() {
 
 // Fault makes what was done to the world a step: f prints itself.
 func (w *World) Fault(f any) {
-	w.step(KindFault, Nobody, Nobody, 0, 0, w.types.of(f))
+	w.step(KindFault, Nobody, Nobody, 0, 0, f, 0)
 	if w.watched {
 		w.detail.step(w, KindFault, w.nodes[0], f)
 	}
 }
 
-// step counts and hashes.
-func (w *World) step(kind Kind, node, peer NodeID, packet, lamport, typ uint64) {
+// step counts and hashes. Of the payload only the type counts; detail is what else tells such steps apart.
+func (w *World) step(kind Kind, node, peer NodeID, packet, lamport uint64, payload any, detail uint64) {
+	if typ := layout.TypeOf(payload); typ != nil {
+		if m := &met[slot(typ)]; m.is() == typ { // nearly always, and then without a call
+			detail += m.id
+		} else {
+			detail += shapeOf(payload).id
+		}
+	}
 	w.steps++
 	w.counts[kind]++
-	w.hash = hashStep(w.hash, uint64(w.now), uint64(kind)|uint64(node)<<8|uint64(peer)<<36, packet, lamport, typ)
+	w.hash = hashStep(w.hash, uint64(w.now), uint64(kind)|uint64(node)<<8|uint64(peer)<<36, packet, lamport, detail)
 }
 
 // Close ends the run and frees what its nodes hold: coroutines of Spawn. The

@@ -124,13 +124,12 @@ func (l *Log) survey(files []string) ([]*found, error) {
 		}
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].index < all[j].index })
-	var buf []byte
 	for i, f := range all {
 		var err error
-		if buf, err = contents(f.file, buf); err != nil {
+		if l.buf, err = contents(f.file, l.buf); err != nil { // Replay needs as much room again
 			return nil, err
 		}
-		f.scan(buf, l.seed)
+		f.scan(l.buf, l.seed)
 		if !f.valid || f.after == 0 || f.after >= f.index {
 			continue
 		}
@@ -172,6 +171,7 @@ func (f *found) scan(data []byte, seed uint32) {
 	}
 	f.header, f.valid, f.end = h, true, headerBytes
 	f.low, f.last = h.low, h.write
+	f.offsets = make([]uint32, 0, len(data)/entryBytes) // no more entries fit
 	for prev := h.prev; ; {
 		e, ok := parseEntry(data[f.end:], seed)
 		if !ok || e.write != f.last+1 || e.lsn != f.next() || e.prev != prev {

@@ -10,6 +10,7 @@ import (
 
 // electionsOf is what is known of the elections of one Raft group.
 type electionsOf struct {
+	scope     string
 	term      uint64     // the latest in which a member has asked for votes,
 	candidate sim.NodeID // and who that was first
 	committed uint64     // the last entry that some member knows to be committed
@@ -26,20 +27,17 @@ func WatchElections(r *harness.Run) {
 	open := r.Situation("a leader begins with entries that are not committed")
 	voter := r.Situation("a member boots in the term of its vote")
 	groups := make(map[string]*electionsOf) // by scope
-	r.World.Watch(func(s *sim.Step) {
+	var g *electionsOf                      // of the latest fact: most runs have one group
+	see := func(s *sim.Step) {
 		scope, fact := "", s.Payload
 		if f, ok := fact.(sim.Scoped); ok {
 			scope, fact = f.Scope, f.Inner
 		}
-		switch fact.(type) {
-		case replicated.BecameCandidate, replicated.BecameLeader, replicated.SteppedDown, replicated.Stopped, replicated.Voted, replicated.Recovered, replicated.Committed:
-		default:
-			return
-		}
-		g := groups[scope]
-		if g == nil {
-			g = &electionsOf{voted: make(map[sim.NodeID]uint64)}
-			groups[scope] = g
+		if g == nil || g.scope != scope {
+			if groups[scope] == nil {
+				groups[scope] = &electionsOf{scope: scope, voted: make(map[sim.NodeID]uint64)}
+			}
+			g = groups[scope]
 		}
 		switch f := fact.(type) {
 		case replicated.BecameCandidate:
@@ -72,6 +70,13 @@ func WatchElections(r *harness.Run) {
 		case replicated.Committed:
 			g.committed = max(g.committed, f.Index)
 		}
+	}
+	r.World.WatchTypes(func(first sim.Fact) func(*sim.Step) {
+		switch sim.Unscoped(first).(type) {
+		case replicated.BecameCandidate, replicated.BecameLeader, replicated.SteppedDown, replicated.Stopped, replicated.Voted, replicated.Recovered, replicated.Committed:
+			return see
+		}
+		return nil
 	})
 }
 

@@ -18,24 +18,18 @@ func WatchRare(r *harness.Run) {
 		refused = r.Checks.Sometimes("a ReadIndex was refused")
 		served = r.Checks.Sometimes("a ReadIndex was served")
 	}
-	r.World.Watch(func(s *sim.Step) {
-		switch f := s.Payload.(type) {
-		case replicated.SteppedDown:
-			if f.Why == replicated.WhyQuorum {
-				cutOff.Hold()
-			}
-		case replicated.Truncated:
-			truncated.Hold()
-		case replicated.Recovered:
-			if f.TornBytes > 0 {
-				torn.Hold()
-			}
-		case replicated.DuplicateSuppressed:
-			duplicate.Hold()
-		case replicated.ReadRefused:
-			refused.Hold()
-		case replicated.ReadServed:
-			served.Hold()
+	sim.On(r.World, func(_ *sim.Step, f replicated.SteppedDown) {
+		if f.Why == replicated.WhyQuorum {
+			cutOff.Hold()
 		}
 	})
+	sim.On(r.World, func(_ *sim.Step, f replicated.Recovered) {
+		if f.TornBytes > 0 {
+			torn.Hold()
+		}
+	})
+	sim.On(r.World, func(*sim.Step, replicated.Truncated) { truncated.Hold() })
+	sim.On(r.World, func(*sim.Step, replicated.DuplicateSuppressed) { duplicate.Hold() })
+	sim.On(r.World, func(*sim.Step, replicated.ReadRefused) { refused.Hold() })
+	sim.On(r.World, func(*sim.Step, replicated.ReadServed) { served.Hold() })
 }

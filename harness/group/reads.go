@@ -30,15 +30,10 @@ func (g *Group) watchReads() {
 		group:  g,
 		floors: make([][]floor, g.run.Plan.Nodes+1),
 	}
-	g.run.World.Watch(func(s *sim.Step) {
-		switch f := s.Payload.(type) {
-		case replicated.Committed:
-			r.commit(f.Index)
-		case replicated.ReadServed:
-			r.serve(s.Node, f)
-		case replicated.Recovered:
-			r.floors[s.Node] = append(r.floors[s.Node][:0], floor{0, r.committed})
-		}
+	sim.On(g.run.World, func(_ *sim.Step, f replicated.Committed) { r.commit(f.Index) })
+	sim.On(g.run.World, func(s *sim.Step, f replicated.ReadServed) { r.serve(s.Node, f) })
+	sim.On(g.run.World, func(s *sim.Step, _ replicated.Recovered) {
+		r.floors[s.Node] = append(r.floors[s.Node][:0], floor{0, r.committed})
 	})
 }
 

@@ -45,7 +45,7 @@ var rules = []rule{
 	{pkg: "export", ours: "trace checkers sim clock"}, // never a scenario
 	{pkg: "report", ours: "trace nemesis sim clock"},
 	{pkg: "histories", ours: "checkers sim clock internal/charset", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
-	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock internal/layout"},         // never a model
+	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock"},                         // never a model
 	{pkg: "harness/group", ours: "harness models/replicated checkers nemesis netsim trace sim clock"}, // any replicated log, and no protocol
 	{pkg: "scenarios/*", ours: "harness harness/group models/* checkers nemesis netsim disksim wal trace sim clock"},
 	{pkg: "scenarios", ours: "harness scenarios/*"},

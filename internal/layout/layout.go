@@ -21,6 +21,9 @@ func (i *Interface) Value(direct bool) unsafe.Pointer {
 	return i.Data
 }
 
+// TypeOf is the address of the type of what v holds; nil if it holds nothing. As a key it is faster than a reflect.Type.
+func TypeOf(v any) unsafe.Pointer { return (*Interface)(unsafe.Pointer(&v)).Type }
+
 // Direct reports whether interfaces hold values of t themselves: those that are a pointer and nothing else. Which structs
 // and arrays count as one differs between releases of Go, so an interface that holds a zero value tells: its word is nil
 // if it is the value, and never nil if it is an address.
@@ -58,7 +61,7 @@ type typed[T any] struct {
 
 // Of returns what there is for the type of v. The first time, find tells.
 func (b *ByType[T]) Of(v any, find func(v any) T) T {
-	typ := (*Interface)(unsafe.Pointer(&v)).Type
+	typ := TypeOf(v)
 	for i := range b.known {
 		if b.known[i].typ != typ {
 			continue

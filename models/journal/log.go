@@ -50,7 +50,7 @@ func (l *Log) Open(env sim.Env, name string) (numbers replicated.Fields, ok bool
 }
 
 func (l *Log) redo(f *replicated.Fields) error {
-	l.numbers = []byte(f.Text())
+	l.numbers = append(l.numbers[:0], f.Text()...)
 	if l.entries = l.entries.Redo(f); f.Bad() {
 		return errSenseless
 	}

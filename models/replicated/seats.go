@@ -13,6 +13,7 @@ type Seats []Move
 
 // Founders returns the seats of a group that begins with these voters.
 func Founders(voters []sim.NodeID) (all Seats) {
+	all = slices.Grow(all, len(voters))
 	for _, id := range voters {
 		all = append(all, Move{Node: id, To: Voter})
 	}
@@ -27,10 +28,10 @@ func (e *Entry) ChangesSeats() bool { return e != nil && strings.HasPrefix(e.Cmd
 
 // Members returns who is in the group, in the order of the seats.
 func (all Seats) Members() (m Members) {
-	for _, s := range all {
+	for i, s := range all {
 		switch s.To {
 		case Voter:
-			m.Voters = append(m.Voters, s.Node)
+			m.Voters = append(slices.Grow(m.Voters, len(all)-i), s.Node)
 		case Learner:
 			m.Learners = append(m.Learners, s.Node)
 		}

@@ -68,8 +68,8 @@ func (r *replica) askGroup(env sim.Env) {
 
 // seatsIn returns who is in the group in an epoch, as a log of it says.
 func (r *replica) seatsIn(epoch uint64, log replicated.History) replicated.Seats {
-	for _, e := range slices.Backward(log) {
-		if e.ChangesSeats() && EpochOf(e.Term) < epoch {
+	for i := len(log) - 1; i >= 0 && epoch > 0; i-- { // nothing comes before the founders
+		if e := &log[i]; e.ChangesSeats() && EpochOf(e.Term) < epoch {
 			return e.Seats()
 		}
 	}

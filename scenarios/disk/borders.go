@@ -16,7 +16,7 @@ type borders struct {
 
 // border is where units of so many bytes end.
 type border struct {
-	unit                         int64
+	unit                         int64 // a power of two
 	across, ends, before, behind func()
 }
 
@@ -44,10 +44,10 @@ func (b *borders) wrote(from, to int64) {
 	}
 	for i := range b.units {
 		u := &b.units[i]
-		if from%u.unit+walHead > u.unit {
+		if from&(u.unit-1)+walHead > u.unit {
 			u.across()
 		}
-		switch to % u.unit {
+		switch to & (u.unit - 1) {
 		case 0:
 			u.ends()
 		case u.unit - 1:

@@ -95,15 +95,7 @@ const journalPatience = time.Second
 // record is one of a size that says a value again and again.
 func record(value string, size int) string {
 	size = max(size, len(value)+1)
-	var b strings.Builder
-	b.Grow(size + len(value))
-	b.WriteString(value)
-	b.WriteByte(' ')
-	for b.Len() < size {
-		b.WriteString(value)
-		b.WriteByte('.')
-	}
-	return b.String()[:size]
+	return (value + " " + strings.Repeat(value+".", size/(len(value)+1)))[:size]
 }
 
 func journalOp(o nemesis.Op) JournalOp {

@@ -200,7 +200,7 @@ const longestSync = 20 * time.Millisecond
 func buildWALJournal(r *harness.Run) {
 	d := sim.NewStream(r.Plan.Seed, "journal")
 	sizes := []int64{150, 400, 1000, 4000}
-	if slices.ContainsFunc(r.Plan.Ops, func(op nemesis.Op) bool { return op.Arg == strconv.Itoa(inPages) }) {
+	if paged := strconv.Itoa(inPages); slices.ContainsFunc(r.Plan.Ops, func(op nemesis.Op) bool { return op.Arg == paged }) {
 		sizes = []int64{disksim.PageSize, 10_000, 4 * disksim.PageSize, 40_000}
 	}
 	options := wal.Options{SegmentSize: sizes[d.Below(4)]}
@@ -230,16 +230,14 @@ func buildWALJournal(r *harness.Run) {
 		errorCorrupt: r.Checks.Sometimes("damage was reported"),
 		errorMissing: r.Checks.Sometimes("a log was reported missing"),
 	}
-	r.World.Watch(func(s *sim.Step) {
-		switch f := s.Payload.(type) {
-		case JournalOpened:
-			if f.TornBytes > 0 {
-				torn.Hold()
-			}
-		case JournalFailed:
-			if p := sorts[f.Sort]; p != nil {
-				p.Hold()
-			}
+	sim.On(r.World, func(_ *sim.Step, f JournalOpened) {
+		if f.TornBytes > 0 {
+			torn.Hold()
+		}
+	})
+	sim.On(r.World, func(_ *sim.Step, f JournalFailed) {
+		if p := sorts[f.Sort]; p != nil {
+			p.Hold()
 		}
 	})
 }

@@ -291,6 +291,9 @@ func (j *journal) read(first, end uint64) (*JournalAnswer, error) {
 		}
 		return a, nil
 	}
+	if first < durable {
+		a.Records = make([]string, 0, durable-first)
+	}
 	for ; first < end; first++ {
 		rec, err := j.log.(*wal.Log).Read(first)
 		if err != nil {

@@ -98,11 +98,7 @@ func watchRare(r *harness.Run) {
 	if len(r.Scenario.Space.OpKinds)+len(r.Plan.Ops) > 0 {
 		watchReads(r)
 	}
-	r.World.Watch(func(s *sim.Step) {
-		if f, ok := s.Payload.(raft.BecameLeader); ok {
-			beginsAnew(r, s.Node, f.Term, anew)
-		}
-	})
+	sim.On(r.World, func(s *sim.Step, f raft.BecameLeader) { beginsAnew(r, s.Node, f.Term, anew) })
 }
 
 // beginsAnew checks that a leader counts on nothing that followers had in earlier terms, when it may have led as well (paper, Figure 2:

@@ -11,19 +11,15 @@ import (
 func watchReads(r *harness.Run) {
 	answers := r.Checks.Always("each read is confirmed or refused")
 	answered := make([]uint64, r.Plan.Nodes+1)
-	r.World.Watch(func(s *sim.Step) {
-		switch s.Payload.(type) {
-		case raft.Recovered:
-			answered[s.Node] = 0
-		case raft.ReadServed, raft.ReadRefused:
-			answered[s.Node]++
-		case raft.BecameLeader:
-			asked := r.World.Node(s.Node).(*answering).server.(interface{ Reads() uint64 }).Reads()
-			if answered[s.Node] != asked {
-				answers.Violatef("%v leads again, and of %d reads that it was asked to confirm %d have an answer", s.Node, asked, answered[s.Node])
-				return
-			}
-			answers.Hold()
+	sim.On(r.World, func(s *sim.Step, _ raft.Recovered) { answered[s.Node] = 0 })
+	sim.On(r.World, func(s *sim.Step, _ raft.ReadServed) { answered[s.Node]++ })
+	sim.On(r.World, func(s *sim.Step, _ raft.ReadRefused) { answered[s.Node]++ })
+	sim.On(r.World, func(s *sim.Step, _ raft.BecameLeader) {
+		asked := r.World.Node(s.Node).(*answering).server.(interface{ Reads() uint64 }).Reads()
+		if answered[s.Node] != asked {
+			answers.Violatef("%v leads again, and of %d reads that it was asked to confirm %d have an answer", s.Node, asked, answered[s.Node])
+			return
 		}
+		answers.Hold()
 	})
 }
