@@ -103,8 +103,11 @@ func (s Space) draw(t *rapid.T) Plan {
 	p.Disk.Aftermath = between(d, Range[disksim.Aftermath]{disk.Min.Aftermath, disk.Max.Aftermath})
 	p.Disk.Stale = disk.Min.Stale || disk.Max.Stale && d.Below(2) == 0
 	s.drawFaults(d, thin, true)
-	if s.Calm > 0 {
-		p.beginCalmly(min(s.Calm, p.Duration/2))
+	switch {
+	case s.Calm >= p.Duration:
+		p.beginCalmly(p.Duration / 2)
+	case s.Calm > 0:
+		p.beginCalmly(s.Calm)
 	}
 	slices.SortStableFunc(p.Faults, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	o := p.outages()

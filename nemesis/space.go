@@ -26,6 +26,7 @@ type Space struct {
 	Clients  Range[int]
 	Duration Range[time.Duration]
 	// Calm is how long a plan goes before its first fault and operation: some clusters must form before they survive anything.
+	// A plan that is no longer than that is calm for its first half.
 	Calm time.Duration
 	// A plan gets one of Links, or the zero model if there are none. Each number of it lies between those of Min and
 	// Max; all else, and what is zero by default, is alike in both.

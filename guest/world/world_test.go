@@ -192,6 +192,17 @@ func TestFaultsThatOutlastTheOthersCanBeLeftOut(t *testing.T) {
 	assert.Zero(t, w.space().Budget)
 }
 
+func TestAClusterHasAllOfItsCalm(t *testing.T) {
+	w := &World{Name: "calm", Nodes: make([]Node, 3)}
+	w.Faults.Calm, w.Faults.Time = 30*time.Second, 5*time.Second
+	for seed := range uint64(20) {
+		p := w.space().Draw(seed + 1)
+		require.Equal(t, 35*time.Second, p.Duration)
+		require.NotEmpty(t, p.Faults)
+		require.GreaterOrEqual(t, p.Faults[0].At, 30*time.Second)
+	}
+}
+
 func TestNobodyLeadsWithoutAMajority(t *testing.T) {
 	lines := []Line{{Match: Pattern{regexp.MustCompile("I lead")}, Never: "nobody leads alone", Excuse: "majority"}}
 	for first, want := range map[string]checkers.Verdict{"alone": checkers.Invalid, "n2:7000": checkers.Valid} {

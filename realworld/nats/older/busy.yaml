@@ -12,4 +12,5 @@ output:
 workload:
   program: github.com/seedbed-sim/seedbed/realworld/nats/busy
 faults:
-  calm: 30s # the first leader, and the streams, need all three servers, and some elections take two attempts
+  calm: 25s # the first leader, and the streams, need all three servers, and some elections take two attempts
+  time: 25s

@@ -11,4 +11,5 @@ workload:
   program: github.com/seedbed-sim/seedbed/realworld/nats/workload
   args: -messages 250
 faults:
-  calm: 30s # the first leader, and the stream, need all three servers, and some elections take two attempts
+  calm: 25s # the first leader, and the stream, need all three servers, and some elections take two attempts
+  time: 25s
