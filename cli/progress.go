@@ -98,8 +98,8 @@ func (s *sweep) lines(p *progress) func(over bool) {
 			of = fmt.Sprintf(" of %d", p.total)
 		}
 		done := p.done.Load()
-		fmt.Fprintf(s.stderr, "%s: %d%s seeds, %d failed, %.0f seeds/s; %s\n", past.Round(time.Second), done, of, p.failed.Load(),
-			float64(done)/past.Seconds(), p.scenario.Load())
+		fmt.Fprintf(s.stderr, "%s: %d%s seeds, %d failed, %s seeds/s; %s\n", past.Round(time.Second), done, of, p.failed.Load(),
+			short(float64(done)/past.Seconds()), p.scenario.Load())
 	}
 }
 

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -271,9 +272,11 @@ func (p *part) sometimes() (held, all int) {
 	return held, all
 }
 
-// short is a number in at most five places: 812, 4711, 31.4k, 2.5M.
+// short is a number in at most five places: 0.43, 812, 4711, 31.4k, 2.5M.
 func short(n float64) string {
 	switch {
+	case n < 10: // real programs take seconds for a seed
+		return strconv.FormatFloat(math.Round(100*n)/100, 'f', -1, 64)
 	case n < 10_000:
 		return strconv.FormatFloat(n, 'f', 0, 64)
 	case n < 1e6:
