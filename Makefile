@@ -75,7 +75,7 @@ reach:
 shots:
 	$(GO) run ./internal/shots
 
-# Worlds of real programs: those that work, and those in which sweeps find bugs.
+# Worlds of real programs: those whose first hundred seeds are valid, and those in which these find bugs.
 SOUND := $(patsubst %,realworld/%.yaml,raftkv/seedbed nats/seedbed etcd/seedbed limits/seedbed memberlist/seedbed workflows/seedbed \
 	engines/bbolt engines/etcdwal engines/goleveldb engines/pebble engines/rosedb-fresh)
 FOUND := $(patsubst %,realworld/%.yaml,engines/badger engines/raftwal engines/rosedb engines/tidwall)
