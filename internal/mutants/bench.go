@@ -41,6 +41,8 @@ type Bench struct {
 	need   map[string][]uint64 // by scenario and range, how many seeds the mutants took
 	known  map[string][]string // by scenario, properties that its runs register
 	dir    string              // for what is built
+
+	together []*Mutant // that one program has behind switches
 }
 
 // Outcome is what came of one mutant, or of the source as it is.
@@ -127,6 +129,7 @@ func (b *Bench) Run(ctx context.Context, mutants []*Mutant) (outcomes []*Outcome
 	last := originals(mutants)
 	b.at, b.of = 0, len(mutants)+len(last)
 	b.need, b.known = make(map[string][]uint64), make(map[string][]string)
+	b.maybeBuildTogether(ctx, mutants)
 
 	var none []*Outcome
 	add := func(to *[]*Outcome, m *Mutant, of *Mutant) {
@@ -186,13 +189,11 @@ func (b *Bench) run(ctx context.Context, m, of *Mutant) *Outcome {
 	if m != nil {
 		o.Name = m.Name
 	}
-	overlay, err := b.overlay(m)
-	switch {
-	case err != nil:
-	case of.Scenario != "":
-		err = b.sweep(ctx, o, overlay)
-	default:
-		err = b.test(ctx, o, overlay, of.Test)
+	var err error
+	if of.Scenario != "" {
+		err = b.sweep(ctx, o)
+	} else {
+		err = b.test(ctx, o, of.Test)
 	}
 	if err != nil {
 		o.Error = err.Error()
@@ -201,38 +202,10 @@ func (b *Bench) run(ctx context.Context, m, of *Mutant) *Outcome {
 	return o
 }
 
-// overlay is Overlay in the bench's folder, or nothing.
-func (b *Bench) overlay(m *Mutant) ([]string, error) {
-	if m == nil {
-		return nil, nil
-	}
-	return m.Overlay(b.Root, b.dir)
-}
-
-// Overlay writes the changed file of the module in root to a folder, and returns the flags that have the go command read it
-// in place of the original.
-func (m *Mutant) Overlay(root, dir string) ([]string, error) {
-	original := filepath.Join(root, filepath.FromSlash(m.file))
-	source, err := os.ReadFile(original)
-	if err != nil {
-		return nil, err
-	}
-	text, err := m.apply(string(source))
-	if err != nil {
-		return nil, err
-	}
-	changed, list := filepath.Join(dir, "changed.go"), filepath.Join(dir, "overlay.json")
-	data, err := json.Marshal(map[string]any{"Replace": map[string]string{original: changed}})
-	if err != nil {
-		return nil, err
-	}
-	return []string{"-overlay=" + list}, errors.Join(os.WriteFile(changed, []byte(text), 0o666), os.WriteFile(list, data, 0o666))
-}
-
 // sweep looks for a mutant in each range, and shrinks the first find. What nothing should find is looked for in the seeds
 // that the others took.
-func (b *Bench) sweep(ctx context.Context, o *Outcome, overlay []string) error {
-	program, err := b.build(ctx, o, overlay)
+func (b *Bench) sweep(ctx context.Context, o *Outcome) error {
+	program, err := b.build(ctx, o, o.Mutant)
 	if err != nil {
 		return err
 	}
@@ -271,7 +244,7 @@ const registering = 50
 
 // checkProperties refuses a mutant that names a property which no run registers: it would be searched for in vain, through
 // all seeds of all ranges.
-func (b *Bench) checkProperties(ctx context.Context, o *Outcome, program string) error {
+func (b *Bench) checkProperties(ctx context.Context, o *Outcome, program program) error {
 	if o.Mutant == nil {
 		return nil
 	}
@@ -311,7 +284,7 @@ func (b *Bench) learnFromOriginal(ctx context.Context, o *Outcome) error {
 }
 
 // learnProperties adds those that a program's runs register to the known ones.
-func (b *Bench) learnProperties(ctx context.Context, o *Outcome, program string) error {
+func (b *Bench) learnProperties(ctx context.Context, o *Outcome, program program) error {
 	b.doing(o, "looking for its properties")
 	out, cpu, err := b.command(ctx, b.dir, program, "sweep", o.In, "--json", "--workers="+strconv.Itoa(b.Workers), fmt.Sprintf("--seeds=1-%d", registering))
 	o.CPU += cpu.Seconds()
@@ -332,7 +305,7 @@ func (b *Bench) learnProperties(ctx context.Context, o *Outcome, program string)
 }
 
 // sweepRange sweeps some seeds: up to the first find, if there is something to be found.
-func (b *Bench) sweepRange(ctx context.Context, o *Outcome, program string, first, seeds uint64) error {
+func (b *Bench) sweepRange(ctx context.Context, o *Outcome, program program, first, seeds uint64) error {
 	flags := []string{"sweep", o.In, "--json", "--workers=" + strconv.Itoa(b.Workers), fmt.Sprintf("--seeds=%d-%d", first, first+seeds-1)}
 	if o.wanted() {
 		flags = append(flags, "--first="+o.Mutant.expression())
@@ -411,7 +384,7 @@ type sweepJSON struct {
 }
 
 // shrink shrinks the plan of a seed that was found.
-func (b *Bench) shrink(ctx context.Context, o *Outcome, program string, seed uint64) error {
+func (b *Bench) shrink(ctx context.Context, o *Outcome, program program, seed uint64) error {
 	out, _, err := b.command(ctx, b.dir, program, "shrink", o.In, "--json", "--workers="+strconv.Itoa(b.Workers),
 		fmt.Sprintf("--seed=%d", seed), fmt.Sprintf("--runs=%d", b.Shrink))
 	if err != nil {
@@ -431,10 +404,14 @@ func (b *Bench) shrink(ctx context.Context, o *Outcome, program string, seed uin
 var failed = regexp.MustCompile(`(?m)^ *--- FAIL: (\S+)`)
 
 // test runs a test that must fail.
-func (b *Bench) test(ctx context.Context, o *Outcome, overlay, args []string) error {
+func (b *Bench) test(ctx context.Context, o *Outcome, args []string) error {
+	overlay, err := b.overlay(o.Mutant)
+	if err != nil {
+		return err
+	}
 	b.doing(o, "testing")
 	flags := append([]string{"test", "-count=1", "-v", "-p=" + strconv.Itoa(b.Workers)}, overlay...)
-	out, cpu, err := b.command(ctx, b.Root, "go", append(flags, args...)...)
+	out, cpu, err := b.command(ctx, b.Root, goCommand, append(flags, args...)...)
 	o.CPU = cpu.Seconds()
 	if err != nil && !o.takeTest(out) {
 		return fmt.Errorf("no test failed, but go test did: %w: %s", err, out)
@@ -478,15 +455,15 @@ func exitCode(err error) int {
 }
 
 // command runs a program in a folder. It returns what it printed and the processor time it took.
-func (b *Bench) command(ctx context.Context, dir, name string, args ...string) ([]byte, time.Duration, error) {
-	c := exec.CommandContext(ctx, name, args...)
+func (b *Bench) command(ctx context.Context, dir string, program program, args ...string) ([]byte, time.Duration, error) {
+	c := exec.CommandContext(ctx, program.file, args...)
 	c.Dir = dir
-	c.Env = append(os.Environ(), "CGO_ENABLED=0", "PWD="+dir)
+	c.Env = append(os.Environ(), "CGO_ENABLED=0", "PWD="+dir, switchVariable+"="+program.on)
 	var complaint bytes.Buffer
 	c.Stderr = &complaint
 	out, err := c.Output()
 	if err != nil {
-		err = fmt.Errorf("%s %s: %w: %s", filepath.Base(name), args[0], err, bytes.TrimSpace(complaint.Bytes()))
+		err = fmt.Errorf("%s %s: %w: %s", filepath.Base(program.file), args[0], err, bytes.TrimSpace(complaint.Bytes()))
 	}
 	if c.ProcessState == nil {
 		return out, 0, err

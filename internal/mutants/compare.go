@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,6 +45,7 @@ func (b *Bench) Compare(ctx context.Context, mutants []*Mutant) ([]*Comparison, 
 	defer done()
 	mutants = slices.DeleteFunc(slices.Clone(mutants), func(m *Mutant) bool { return m.Scenario == "" || m.Equivalent != "" })
 	b.at, b.of = 0, len(mutants)
+	b.maybeBuildTogether(ctx, mutants)
 	var all []*Comparison
 	for _, m := range mutants {
 		c := &Comparison{Name: m.Name, In: m.Scenario}
@@ -64,11 +64,7 @@ func (b *Bench) Compare(ctx context.Context, mutants []*Mutant) ([]*Comparison, 
 
 func (b *Bench) compare(ctx context.Context, m *Mutant, c *Comparison) error {
 	o := &Outcome{Name: m.Name, Mutant: m, In: m.Scenario}
-	overlay, err := b.overlay(m)
-	if err != nil {
-		return err
-	}
-	program, err := b.build(ctx, o, overlay)
+	program, err := b.build(ctx, o, m)
 	if err != nil {
 		return err
 	}
@@ -231,19 +227,4 @@ seeds and how much processor time there are to a find, by a property that the mu
 		p.printf("| %s |\n", strings.Join(c.Row(), " | "))
 	}
 	return p.err
-}
-
-// build builds the program with an overlay. The program without one stays: the go command links it once.
-func (b *Bench) build(ctx context.Context, o *Outcome, overlay []string) (program string, err error) {
-	b.doing(o, "building")
-	program = filepath.Join(b.dir, "original")
-	if overlay != nil {
-		program = filepath.Join(b.dir, "mutant")
-	}
-	// Nobody debugs the program: without symbols it links in two thirds of the time.
-	args := append([]string{"build", "-ldflags=-s", "-p=" + strconv.Itoa(b.Workers), "-o=" + program}, overlay...)
-	if _, _, err := b.command(ctx, b.Root, "go", append(args, b.Main)...); err != nil {
-		return "", fmt.Errorf("it does not compile: %w", err)
-	}
-	return program, nil
 }

@@ -104,7 +104,8 @@ func (r *Report) writePage(w io.Writer, rows []string, sum Summary, list []*Muta
 Written by `+"`%s`"+`; do not edit.
 
 A mutant is a small change to a model's source that plants a mistake which others have made, or could. It lies as data in
-the folder mutants beside the model, and is compiled in by the go command's -overlay. Each must be found, and by a
+the folder mutants beside the model, and is compiled in by the go command's -overlay. One program has all mutants that change
+only the bodies of functions, and each run switches one of them on. Each must be found, and by a
 property that it names; the source as it is, `+"`none`"+`, must be clean over the same seeds.
 
 - **seeds to find**: a mutant is looked for in %d ranges of seeds, which begin at 1, %d, %d and so on. Each is swept until
