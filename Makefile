@@ -6,10 +6,25 @@ GO       ?= go
 FUZZTIME ?= 10s
 SEEDS    ?= 1-10000
 
-.PHONY: test long compat lint vulnerabilities race cross fuzz bench soak mutants mistakes realworld reach accept shots examples
+.PHONY: test long compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld reach accept shots examples
 
-# The longest tests: of what is very large, of very many runs, of all scenarios again, of pages in a browser, and of the commands in the docs.
-LONGEST := ^Test(AMillionOperations|ExportsAreJudgedAlike|PassAgreesWithTheSearch|QueueIsSound|MillionSteps|LongRunsAreServedByParts|EpidemicAgreesWithTheTables|OrdersDifferUnderOverload|StepsOfLargeClustersCostNoMore|LongPartitions|TwentyClients|FortyClients|CatalogueFaultsAreUniform|FailureInBrowser|HostilePairIsText|OnePage|DarkAndPrint|ConsoleBlocks|WordsAreAboutFacts|MessagesAreNotChanged|LookingChangesNothing|LogViewOfEachModel|Catalogue)$$
+# The longest tests. Those of what is very large:
+longest := AMillionOperations MillionSteps LongRunsAreServedByParts StepsOfLargeClustersCostNoMore LongPartitions TwentyClients FortyClients \
+	LongSwaps WatchdogHasPatienceWithLargeRuns
+# of very many runs or histories:
+longest += ExportsAreJudgedAlike PassAgreesWithTheSearch OnceAgreesWithTheSearch QueueIsSound TransactionsOfStores RegisterTransactionsOfStores \
+	WhatWorksIsValid RightNodesAreNotAccused TheSumIsThatOfOneSweep
+# of studies against published figures and formulas:
+longest += EpidemicAgreesWithTheTables OrdersDifferUnderOverload QueuesAreAsInTheory PaymentsAreIsolated OneFeeLogIsAKnee SwimDetectionTime \
+	RoundsFollowTheLaws
+# of all scenarios again:
+longest += Catalogue CatalogueFaultsAreUniform WordsAreAboutFacts MessagesAreNotChanged LookingChangesNothing LogViewOfEachModel FactsAreStated \
+	NothingHoldsOfNothing RemovingAFaultDisturbsNoDraw ViewsOfRecordings TenTimesTheWork
+# of pages in a browser:
+longest += FailureInBrowser HostilePairIsText HostileContentIsText OnePage DarkAndPrint PageReadsAsGo StepsThatAreAskedFor ServedWindows
+# and those that build many programs, such as the commands in the docs:
+longest += ConsoleBlocks MutantsOfAnotherModule Outside
+LONGEST := Test($(shell tr ' ' '|' <<<'$(longest)'))
 
 # All tests but the longest, and those. They make much garbage around little that lives: collecting it less often saves a third of their
 # time. What go test would vet by itself is a part of what go vet has just seen. Some packages wait a lot, for a browser or for programs
@@ -20,10 +35,11 @@ test: export SEEDBED_SEEDS ?= 1-40
 test: at_once := $(shell [ "$$(getconf _NPROCESSORS_ONLN)" -ge 4 ] || echo -p=4)
 test:
 	CGO_ENABLED=0 $(GO) vet ./...
-	CGO_ENABLED=0 $(GO) test -vet=off $(at_once) -skip '$(LONGEST)' ./report ./scenarios ./cli ./checkers ./simtest ./internal/docs ./...
+	CGO_ENABLED=0 $(GO) test -vet=off $(at_once) -skip '^$(LONGEST)$$' ./scenarios ./internal/compat ./cli ./report ./checkers ./guest/... ./...
+long: packages = $(sort $(dir $(shell grep -rlE '^func $(LONGEST)\b' --include='*_test.go' --exclude-dir=realworld --exclude-dir=testdata .)))
 long:
-	CGO_ENABLED=0 $(GO) test -vet=off -run '$(LONGEST)' ./internal/docs ./checkers ./cli ./harness ./histories ./report ./scenarios/...
-	CGO_ENABLED=0 $(GO) test -vet=off -skip '$(LONGEST)' ./scenarios
+	CGO_ENABLED=0 $(GO) test -vet=off -run '^$(LONGEST)$$' ./internal/docs/ $(packages)
+	CGO_ENABLED=0 $(GO) test -vet=off -skip '^$(LONGEST)$$' ./scenarios
 
 # What is released goes on to work: programs, command lines and files.
 compat:
@@ -49,7 +65,7 @@ vulnerabilities:
 RACE ?= ./...
 race:
 	@if command -v "$$($(GO) env CC)" >/dev/null; then \
-		set -x; SEEDBED_SEEDS=1-4 CGO_ENABLED=1 $(GO) test -race -short $(RACE); \
+		set -x; SEEDBED_SEEDS=1-4 CGO_ENABLED=1 $(GO) test -race -short -skip '^$(LONGEST)$$' $(RACE); \
 	elif [ "$$CI" = true ]; then \
 		echo "race: the race detector needs a C compiler, and there is none" >&2; exit 1; \
 	else \
@@ -85,9 +101,11 @@ examples:
 	$(GO) run ./internal/cross -here -sound -seeds 5 -plans 100 $(SOUND)
 	$(GO) run ./internal/cross -here -seeds 5 -plans 100 $(FOUND)
 
-# The hashes of seeds and plans, over builds, settings, releases of Go and processors.
-cross:
+# The hashes of seeds and plans, over builds, settings, releases of Go and processors. Models take minutes, and real programs many hours.
+cross: cross-models cross-programs
+cross-models:
 	$(GO) run ./internal/cross
+cross-programs:
 	$(GO) run ./internal/cross -seeds 100 -plans 1000 $(SOUND) $(FOUND)
 
 # Each fuzz target for a while, or every third one with TURN=0, 1 or 2. Shrinking what is new but harmless would eat most of it. A

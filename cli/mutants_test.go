@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestMutants builds a command line in a module of its own, with mutants beside its only package, and lets it look for them.
-func TestMutants(t *testing.T) {
+// TestMutantsOfAnotherModule builds a command line in a module of its own, with mutants beside its only package, and lets it look for them.
+func TestMutantsOfAnotherModule(t *testing.T) {
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("no go command here: ", err)
 	}

@@ -89,12 +89,13 @@ func TestFactsAreStated(t *testing.T) {
 			for _, e := range p.Faults {
 				require.True(t, e.On.Fact == "" || facts[e.On.Fact], "%s waits for %s", s.Name, e.On.Fact)
 			}
-			s.Run(p, scenarios.Options{Observer: statements(func(step *sim.Step) {
-				if int(step.Node) > p.Nodes {
-					return
-				}
-				delete(unseen, sim.FactName(step.Payload))
-			})})
+			s.Run(p, scenarios.Options{Started: func(w *sim.World) {
+				w.Watch(func(step *sim.Step) {
+					if int(step.Node) <= p.Nodes {
+						delete(unseen, sim.FactName(step.Payload))
+					}
+				})
+			}})
 		}
 		require.Empty(t, unseen, s.Name)
 	}

@@ -5,7 +5,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -52,44 +52,31 @@ func run(ctx context.Context, check bool, names []string) error {
 			names = append(names, strings.Replace(strings.TrimSuffix(filepath.Base(plan), ".json"), "-", "/", 1))
 		}
 	}
-	for _, name := range names {
-		chosen, err := mutants.Choose(all, []string{name})
-		if err != nil {
-			return err
-		}
-		for _, m := range chosen {
-			file := filepath.Join(folder, strings.Replace(m.Name, "/", "-", 1))
-			if err := record(ctx, root, m, file, check); err != nil {
-				return fmt.Errorf("%s: %w", m.Name, err)
-			}
-			fmt.Println(m.Name)
-		}
+	chosen, err := mutants.Choose(all, names)
+	if err != nil {
+		return err
 	}
-	return nil
+	bench := &mutants.Bench{Root: root, Main: program, Workers: runtime.GOMAXPROCS(0), Doing: func(int, int, string) {}}
+	return bench.Each(ctx, chosen, func(m *mutants.Mutant, planted mutants.Planted) error {
+		fmt.Println(m.Name)
+		return record(m, planted, filepath.Join(folder, strings.Replace(m.Name, "/", "-", 1)), check)
+	})
 }
 
-// record plants a mistake, runs its plan, and keeps the recording in file.trace, or compares it with what is there.
-func record(ctx context.Context, root string, m *mutants.Mutant, file string, check bool) error {
+// record runs the plan of a mistake, and keeps the recording in file.trace, or compares it with what is there.
+func record(m *mutants.Mutant, planted mutants.Planted, file string, check bool) error {
 	dir, err := os.MkdirTemp("", "mistake")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	flags, err := m.Overlay(root, dir)
-	if err != nil {
-		return err
-	}
-	planted := filepath.Join(dir, "seedbed")
-	if _, err := command(ctx, root, "go", slices.Concat([]string{"build", "-buildvcs=false", "-o", planted}, flags, []string{program})...); err != nil {
-		return err
-	}
 	if _, err := os.Stat(file + ".json"); errors.Is(err, os.ErrNotExist) && !check {
-		if err := find(ctx, dir, planted, m, file+".json"); err != nil {
+		if err := find(m, planted, file+".json"); err != nil {
 			return err
 		}
 	}
 	fresh := filepath.Join(dir, "fresh.trace")
-	if _, err := command(ctx, dir, planted, "run", "--plan", file+".json", "--trace", fresh); exitCode(err) != violated {
+	if _, err := planted("run", "--plan", file+".json", "--trace", fresh); exitCode(err) != violated {
 		return errors.Join(errors.New("its plan violates nothing any more; remove the plan, and name the mutant to find another"), err)
 	}
 	if !check {
@@ -113,12 +100,12 @@ func exitCode(err error) int {
 }
 
 // find sweeps until a property of the mutant is violated, and keeps a smaller plan of that.
-func find(ctx context.Context, dir, planted string, m *mutants.Mutant, plan string) error {
+func find(m *mutants.Mutant, planted mutants.Planted, plan string) error {
 	var properties []string
 	for _, p := range m.Properties {
 		properties = append(properties, regexp.QuoteMeta(p))
 	}
-	out, err := command(ctx, dir, planted, "sweep", m.Scenario, "--workers=1", "--json", "--first=^("+strings.Join(properties, "|")+")")
+	out, err := planted("sweep", m.Scenario, "--workers=1", "--json", "--first=^("+strings.Join(properties, "|")+")")
 	if exitCode(err) != violated {
 		return errors.Join(errors.New("a sweep does not find it"), err)
 	}
@@ -133,7 +120,7 @@ func find(ctx context.Context, dir, planted string, m *mutants.Mutant, plan stri
 	}
 	for _, f := range swept.Findings {
 		if slices.Contains(m.Properties, f.Property) {
-			_, err := command(ctx, dir, planted, "shrink", m.Scenario, "--seed="+f.Seeds[0], "--workers=1", "--runs=600", "--out="+plan)
+			_, err := planted("shrink", m.Scenario, "--seed="+f.Seeds[0], "--workers=1", "--runs=600", "--out="+plan)
 			return err
 		}
 	}
@@ -155,18 +142,4 @@ func compare(one, other string) error {
 		return fmt.Errorf("%s shows %s: %s; now its plan shows %s: %s; record it anew with go run ./internal/mistakes", one, a.Property, a.Detail, b.Property, b.Detail)
 	}
 	return nil
-}
-
-// command runs a program in a folder, and returns what it printed.
-func command(ctx context.Context, dir, name string, args ...string) ([]byte, error) {
-	c := exec.CommandContext(ctx, name, args...)
-	c.Dir = dir
-	c.Env = append(os.Environ(), "CGO_ENABLED=0")
-	var complaint bytes.Buffer
-	c.Stderr = &complaint
-	out, err := c.Output()
-	if err != nil {
-		err = fmt.Errorf("%s %s: %w: %s", filepath.Base(name), args[0], err, bytes.TrimSpace(complaint.Bytes()))
-	}
-	return out, err
 }

@@ -16,6 +16,32 @@ type program struct {
 	on   string // the mutant whose switch is on, if the program has switches
 }
 
+// Planted runs the program with a mistake in it, and returns what it printed.
+type Planted func(args ...string) ([]byte, error)
+
+// Each plants the mutants, and calls do for one after the other until it fails. Of the bench it needs Root, Main, Workers and Doing.
+func (b *Bench) Each(ctx context.Context, mutants []*Mutant, do func(m *Mutant, run Planted) error) error {
+	done, err := b.folder()
+	if err != nil {
+		return err
+	}
+	defer done()
+	b.maybeBuildTogether(ctx, mutants)
+	for _, m := range mutants {
+		program, err := b.build(ctx, &Outcome{Name: m.Name, Mutant: m}, m)
+		if err == nil {
+			err = do(m, func(args ...string) ([]byte, error) {
+				out, _, err := b.command(ctx, b.dir, program, args...)
+				return out, err
+			})
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
+	}
+	return nil
+}
+
 // maybeBuildTogether builds one program with a switch for each of the mutants that can have one. If that program does not compile, each
 // mutant is built alone later, and the one that is to blame gets the error.
 func (b *Bench) maybeBuildTogether(ctx context.Context, mutants []*Mutant) {
@@ -50,8 +76,8 @@ func (b *Bench) build(ctx context.Context, o *Outcome, m *Mutant) (program, erro
 
 // compile builds the program into the bench's folder.
 func (b *Bench) compile(ctx context.Context, name string, overlay []string) error {
-	// Nobody debugs the program: without symbols it links in two thirds of the time.
-	args := append([]string{"build", "-ldflags=-s", "-p=" + strconv.Itoa(b.Workers), "-o=" + filepath.Join(b.dir, name)}, overlay...)
+	// Nobody debugs the program: without symbols it links in two thirds of the time. And no commit has its source.
+	args := append([]string{"build", "-ldflags=-s", "-buildvcs=false", "-p=" + strconv.Itoa(b.Workers), "-o=" + filepath.Join(b.dir, name)}, overlay...)
 	if _, _, err := b.command(ctx, b.Root, goCommand, append(args, b.Main)...); err != nil {
 		return fmt.Errorf("it does not compile: %w", err)
 	}
