@@ -15,6 +15,7 @@ func Improve(section []byte, memory, breathe, counter int) []byte {
 		f.read(Reader{r.Bytes(r.Number())})
 		f.findTable()
 		f.aimJumps()
+		f.turnConditions()
 		f.findAddresses()
 		f.write()
 		out = binary.AppendUvarint(out, uint64(len(f.declared)+len(f.out)))
@@ -30,6 +31,7 @@ type function struct {
 	declared  []byte // variables, as they are written
 	variables int    // with the argument
 	code      []instruction
+	spare     []instruction // room for other code
 	table     table
 	addresses addresses
 

@@ -147,7 +147,11 @@ func (w *writer) value() {
 }
 
 func (w *writer) statement() {
-	switch w.IntN(8) {
+	switch w.IntN(9) {
+	case 8:
+		w.comparison()
+		w.add(extend)
+		w.with(localSet, w.variable())
 	case 0, 1, 2:
 		w.value()
 		w.with(localSet, w.variable())
@@ -170,6 +174,32 @@ func (w *writer) statement() {
 		w.value()
 		w.with(localSet, w.variable())
 		w.add(endBlock)
+	}
+}
+
+// comparison leaves the result of one, which is turned round up to three times.
+func (w *writer) comparison() {
+	wide := w.IntN(2) == 0
+	operand := func() {
+		w.value()
+		if w.IntN(2) == 0 { // so that signs matter
+			w.constant(constant64, -1)
+			w.add(0x7e) // times
+		}
+		if !wide {
+			w.add(wrap)
+		}
+	}
+	kind := byte(w.IntN(1 + len(opposites)))
+	if operand(); kind > 0 {
+		operand()
+	}
+	if wide {
+		kind += equalZero64 - equalZero
+	}
+	w.add(equalZero + kind)
+	for range w.IntN(4) {
+		w.add([][]byte{{equalZero}, {extend, equalZero64}}[w.IntN(2)]...)
 	}
 }
 

@@ -60,7 +60,7 @@ func (f *function) follow(i int) {
 		b := &f.open[len(f.open)-1]
 		f.known, b.known, b.ifs = b.known, f.known, false
 	case endBlock:
-		f.end(i)
+		f.end()
 	case branch, branchIf:
 		if in.operand < len(f.open) {
 			f.open[len(f.open)-1-in.operand].known &= f.known
@@ -81,29 +81,16 @@ func (f *function) follow(i int) {
 }
 
 // end ends a block, or the function.
-func (f *function) end(i int) {
+func (f *function) end() {
 	if len(f.open) == 0 {
 		return
 	}
 	b := f.open[len(f.open)-1]
 	f.open = f.open[:len(f.open)-1]
 	if b.ifs {
-		if f.callsForGood(i) {
-			f.out = append(f.out, unreachable)
-			f.known = allVariables
-		}
 		f.out = append(f.out, elseBlock) // without it, wazero forgets here what it has checked
 	}
 	f.known &= b.known
-}
-
-// callsForGood tells whether an if ends with a call that never returns. Go has such a call only where a pointer is nil, or the stack is
-// full: then the function begins anew on a larger one.
-func (f *function) callsForGood(end int) bool {
-	if end < 4 || f.code[end-1].code != branchIf || !f.code[end-2].is(localSet, stack) || !f.code[end-3].is(globalGet, 0) {
-		return false
-	}
-	return f.code[end-4].code == callFunction
 }
 
 // emit writes an instruction with one operand.
@@ -191,7 +178,8 @@ func (f *function) writeTable() {
 	f.known = allVariables
 }
 
-// writeBreath writes what a loop counts at its beginning. It begins anew after the call, so that the call is no part of it.
+// writeBreath writes what a loop counts at its beginning. It begins anew after the call, so that the call is no part of it. A
+// function that branches enters its loop with each call, so a recursion without end is counted, too.
 func (f *function) writeBreath() {
 	f.emit(globalGet, f.counter)
 	f.out = append(f.out, equalZero, ifBlock, noResult)
