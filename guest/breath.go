@@ -16,7 +16,7 @@ const endless = "it computes without a pause, in "
 
 // breathes counts the times that the program has computed for so long without a pause.
 func breathes(c call) error {
-	c.module.ExportedGlobal(globalName(c.program.image.globals - 1)).(interface{ Set(uint64) }).Set(breath)
+	c.instance.globals[len(c.instance.globals)-1].Set(breath)
 	if c.breaths++; c.breaths*(breath/1_000_000) > cmp.Or(c.options.Busy, busy) {
 		panic(&exhausted{"calls", endless + c.where()})
 	}

@@ -21,7 +21,7 @@ func (c call) long(i int) int64    { return int64(c.args[i]) }
 
 // bytes is the program's memory that argument i points to, as long as the next argument says.
 func (c call) bytes(i int) []byte {
-	b, ok := c.memory.Read(c.number(i), c.number(i+1))
+	b, ok := c.memory.read(c.number(i), c.number(i+1))
 	if !ok {
 		panic(wasi.EINVAL) // a program that Go compiled never does this
 	}
@@ -29,17 +29,17 @@ func (c call) bytes(i int) []byte {
 }
 
 // put32 and put64 write to where argument i points.
-func (c call) put32(i int, v uint32) { c.memory.WriteUint32Le(c.number(i), v) }
-func (c call) put64(i int, v uint64) { c.memory.WriteUint64Le(c.number(i), v) }
+func (c call) put32(i int, v uint32) { c.memory.write32(c.number(i), v) }
+func (c call) put64(i int, v uint64) { c.memory.write64(c.number(i), v) }
 
 // each has do done with each part of the memory that argument i lists, whose number the next argument is, until one is not done
 // whole, and returns how many bytes were.
 func (c call) each(i int, do func(b []byte) (int, error)) (uint32, error) {
 	done := uint32(0)
 	for k := range c.number(i + 1) {
-		at, _ := c.memory.ReadUint32Le(c.number(i) + 8*k)
-		length, _ := c.memory.ReadUint32Le(c.number(i) + 8*k + 4)
-		b, ok := c.memory.Read(at, length)
+		at := c.memory.read32(c.number(i) + 8*k)
+		length := c.memory.read32(c.number(i) + 8*k + 4)
+		b, ok := c.memory.read(at, length)
 		if !ok {
 			return done, wasi.EINVAL
 		}
@@ -65,7 +65,11 @@ type definition struct {
 // exit is the function that does not return. Neither it nor breatheCall has a result.
 const exit = "proc_exit"
 
-type processKey struct{}
+// calling is the context of a process's calls. That costs less than a value in a context does.
+type calling struct {
+	context.Context
+	process *process
+}
 
 // provide makes functions known to programs, as a module of this name.
 func provide(ctx context.Context, r wazero.Runtime, module string, list []definition) error {
@@ -82,9 +86,8 @@ func provide(ctx context.Context, r wazero.Runtime, module string, list []defini
 		if d.name == exit || d.name == breatheCall {
 			results = nil
 		}
-		b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(func(ctx context.Context, _ api.Module, stack []uint64) {
-			g := ctx.Value(processKey{}).(*process)
-			if e := g.answer(d.do, stack); len(stack) > 0 {
+		b.NewFunctionBuilder().WithGoFunction(api.GoFunc(func(ctx context.Context, stack []uint64) {
+			if e := ctx.(*calling).process.answer(d.do, stack); len(stack) > 0 {
 				stack[0] = uint64(e)
 			}
 		}), types, results).Export(d.name)

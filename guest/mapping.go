@@ -76,7 +76,7 @@ func (g *process) write(m *mapping) {
 	if m.shown == nil {
 		return
 	}
-	memory, _ := g.memory.Read(m.pointer, m.length)
+	memory, _ := g.memory.read(m.pointer, m.length)
 	memory = memory[:max(min(int64(m.length), m.file.Size()-m.offset), 0)]
 	for at := 0; at < len(memory); at += page {
 		now := memory[at:min(at+page, len(memory))]
@@ -110,7 +110,7 @@ func (g *process) written(f *files.File, data []byte, offset int64) {
 		if !m.file.Is(f) {
 			continue
 		}
-		memory, _ := g.memory.Read(m.pointer, m.length)
+		memory, _ := g.memory.read(m.pointer, m.length)
 		m.update(memory, data, offset)
 		if m.shown != nil {
 			m.update(m.shown, data, offset)

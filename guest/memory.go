@@ -1,9 +1,10 @@
 package guest
 
 import (
+	"bytes"
 	"fmt"
 	"os"
-	"sync"
+	"slices"
 )
 
 // pageSize is the unit in which memory grows.
@@ -15,114 +16,81 @@ type memory struct {
 	all    []byte
 	shared int // bytes that it has in common with all processes, from the beginning
 	used   int // bytes that may be other than zero
-	pool   *pool
+	first  int // bytes that its process begins with
 
-	process *process
+	process *process // nil until it has begun
 }
 
-// pool has the memory that no process uses, and what all processes share.
-type pool struct {
-	mu     sync.Mutex
-	free   []*memory
-	shared *os.File // nil for nothing
-	length int      // of shared
+func newMemory() (memory, error) {
+	all, err := reserve(MostMemory)
+	if err != nil {
+		return memory{}, fmt.Errorf("no memory for a program: %w", err)
+	}
+	return memory{all: all}, nil
 }
 
-// Memory that is larger than this costs more to clear than to get anew, and a pool keeps no more than mostFree.
-const (
-	mostKept = 64 << 20
-	mostFree = 64
-)
-
-// get returns memory for a process, which begins with that of a snapshot, unless that is nil; all else is zero.
-func (p *pool) get(g *process, s *snapshot) (*memory, error) {
-	p.mu.Lock()
-	var m *memory
-	if last := len(p.free) - 1; last >= 0 {
-		m, p.free = p.free[last], p.free[:last]
-	}
-	p.mu.Unlock()
-	if m == nil {
-		all, err := reserve(MostMemory)
-		if err != nil {
-			return nil, fmt.Errorf("no memory for a program: %w", err)
-		}
-		m = &memory{all: all, pool: p}
-	}
-	if err := m.begin(s); err != nil {
-		return nil, fmt.Errorf("no memory for a program: %w", err)
-	}
-	m.process = g
-	return m, nil
-}
-
-func (m *memory) begin(s *snapshot) error {
-	if s == nil {
-		s = &snapshot{}
-	}
+// restore has the memory be that of a snapshot, and zero behind it. The file has what all processes share.
+func (m *memory) restore(s *snapshot, file *os.File) (err error) {
 	if m.shared > s.shared {
-		if err := blank(m.all[:m.shared]); err != nil {
-			return err
-		}
+		err = blank(m.all[:m.shared])
 	}
-	if s.shared > 0 { // anew each time: what a process has written there goes with it
-		if err := show(m.all[:s.shared], m.pool.shared); err != nil {
-			return err
-		}
+	if s.shared > 0 && err == nil { // anew each time: what a process has written there goes with it
+		err = show(m.all[:s.shared], file)
 	}
-	n := s.shared + copy(m.all[s.shared:], s.memory)
-	if m.used > n {
-		clear(m.all[n:m.used])
+	if err != nil {
+		return fmt.Errorf("no memory for a program: %w", err)
 	}
-	m.shared, m.used = s.shared, n
+	done := s.shared
+	for _, part := range s.memory {
+		m.clear(done, int(part.at))
+		done = int(part.at) + copy(m.all[part.at:], part.data)
+	}
+	m.clear(done, m.used)
+	m.shared, m.used, m.first = s.shared, s.size, s.size
 	return nil
 }
 
-// share returns how much of a snapshot's memory all processes can have in common, where so much of it is as in the program's file.
-func (p *pool) share(memory []byte, same int) int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.shared == nil {
-		f, err := store(memory[:same])
-		if err != nil {
-			return 0 // each has a copy of its own
-		}
-		p.shared, p.length = f, same
+// clear makes a part of the memory zero. It does not touch what nobody has used, so the system need not give pages for that.
+func (m *memory) clear(from, to int) {
+	if to = min(to, m.used); from < to {
+		clear(m.all[from:to])
 	}
-	return min(same, p.length)
 }
 
-// close gives all back to the system.
-func (p *pool) close() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, m := range p.free {
-		release(m.all)
+// nonzero returns copies of the parts of memory behind a place that are not zero. Most of a Go program's variables are, before main.
+func nonzero(memory []byte, from int) (parts []segment) {
+	var zeros [4096]byte
+	for at := from; at < len(memory); at += len(zeros) {
+		begin := at
+		for at < len(memory) && !bytes.Equal(memory[at:at+len(zeros)], zeros[:]) {
+			at += len(zeros)
+		}
+		if at > begin {
+			parts = append(parts, segment{at: uint32(begin), data: slices.Clone(memory[begin:at])})
+		}
 	}
-	p.free = nil
-	if p.shared != nil {
-		_ = p.shared.Close()
-	}
+	return parts
 }
 
 // Reallocate implements experimental.LinearMemory.
 func (m *memory) Reallocate(size uint64) []byte {
-	if size > uint64(m.process.most()) {
+	switch {
+	case m.process == nil && m.first > 0:
+		size = uint64(m.first)
+	case m.process == nil: // the instance is being made
+	case size > uint64(m.process.most()):
 		m.process.starved = true
 		return nil
+	default:
+		m.used, m.process.memory = max(m.used, int(size)), m.all[:size]
 	}
-	m.used = max(m.used, int(size))
 	return m.all[:size:len(m.all)]
 }
 
 // Free implements experimental.LinearMemory.
 func (m *memory) Free() {
-	m.process = nil
-	m.pool.mu.Lock()
-	defer m.pool.mu.Unlock()
-	if m.used > mostKept || len(m.pool.free) >= mostFree {
+	if m.all != nil {
 		release(m.all)
-		return
+		m.all = nil
 	}
-	m.pool.free = append(m.pool.free, m)
 }

@@ -3,6 +3,7 @@ package guest
 import (
 	"bytes"
 	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -13,26 +14,30 @@ import (
 func TestMemoryBeginsAnew(t *testing.T) {
 	var p pool
 	defer p.close()
-	content := bytes.Repeat([]byte("seedbed!"), 3*pageSize/8)
+	text := bytes.Repeat([]byte("seedbed!"), pageSize/8)
+	content := slices.Concat(text, text, make([]byte, pageSize/2), text, make([]byte, pageSize/2))
 	shared := p.share(content, 2*pageSize)
 	if runtime.GOOS == "linux" {
 		require.Equal(t, 2*pageSize, shared)
 	}
-	whole := &snapshot{shared: shared, memory: content[shared:]}
-	less := &snapshot{shared: min(shared, pageSize), memory: content[min(shared, pageSize):]}
-	for _, s := range []*snapshot{whole, nil, less, whole, whole, nil} {
-		m, err := p.get(&process{options: &Options{}}, s)
-		require.NoError(t, err)
-		all := m.Reallocate(4 * pageSize)
+	sharing := func(n int) *snapshot { return &snapshot{shared: n, size: len(content), memory: nonzero(content, n)} }
+	whole, less, none := sharing(shared), sharing(min(shared, pageSize)), &snapshot{size: pageSize}
+	m, err := newMemory()
+	require.NoError(t, err)
+	defer m.Free()
+	for _, s := range []*snapshot{whole, none, less, whole, whole, none} {
+		m.process = nil
+		require.NoError(t, m.restore(s, p.file()))
+		assert.Len(t, m.Reallocate(6*pageSize), s.size)
+		m.process = &process{options: &Options{}}
+		all := m.Reallocate(5 * pageSize)
 		expected := make([]byte, len(all))
-		if s != nil {
+		if s != none {
 			copy(expected, content)
 		}
 		assert.True(t, bytes.Equal(expected, all))
 		for i := range all {
 			all[i] = 'x'
 		}
-		m.Free()
 	}
-	assert.Len(t, p.free, 1, "it was the same memory each time")
 }

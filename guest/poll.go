@@ -43,7 +43,7 @@ const shortest = time.Millisecond
 
 // poll waits until one of n subscriptions has come about: this is where a program lets time pass.
 func (c call) poll(in, out, n, events uint32) error {
-	subscribed, ok := c.memory.Read(in, n*subscriptionSize)
+	subscribed, ok := c.memory.read(in, n*subscriptionSize)
 	if !ok {
 		return wasi.EINVAL
 	}
@@ -55,8 +55,8 @@ func (c call) poll(in, out, n, events uint32) error {
 			}
 		}
 	}
-	if until > max(c.clock, c.Elapsed()) {
-		until = max(until, c.Elapsed()+shortest)
+	if elapsed := c.Elapsed(); until > max(c.clock, elapsed) {
+		until = max(until, elapsed+shortest)
 	}
 	for {
 		ready := c.ready(subscribed, out)
@@ -65,7 +65,7 @@ func (c call) poll(in, out, n, events uint32) error {
 			ready = 1
 		}
 		if ready > 0 {
-			c.memory.WriteUint32Le(events, ready)
+			c.memory.write32(events, ready)
 			return nil
 		}
 		c.readings, c.calls, c.breaths, c.printed = 0, 0, 0, 0
@@ -97,7 +97,7 @@ func (c call) ready(subscribed []byte, out uint32) (count uint32) {
 }
 
 func (c call) event(at uint32, userdata uint64, kind byte, err wasi.Errno) {
-	e, ok := c.memory.Read(at, eventSize)
+	e, ok := c.memory.read(at, eventSize)
 	if !ok {
 		return
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/sys"
 
 	"github.com/seedbed-sim/seedbed/guest/files"
@@ -20,11 +19,11 @@ import (
 // process is one life of a program, from its start to its end.
 type process struct {
 	*machine
-	options *Options
-	program *Program
-	context context.Context // of its calls
-	module  api.Module
-	memory  api.Memory
+	options  *Options
+	program  *Program
+	context  context.Context // of its calls
+	instance *instance
+	memory   view
 
 	descriptors []descriptor // by number; nil is free
 	maps        []*mapping
@@ -73,7 +72,7 @@ func (g *process) run(start int) Ended {
 	if t, ok := g.descriptors[0].(*typed); ok {
 		g.console.Start(g.Env, t)
 	}
-	_, err := g.module.ExportedFunction(entryPoint).Call(g.context)
+	_, err := g.instance.module.ExportedFunction(entryPoint).Call(g.context)
 	g.maybeEnd()
 	if len(g.line) > 0 {
 		g.print([]byte{'\n'})
@@ -92,8 +91,8 @@ func (g *process) close() {
 		}
 	}
 	g.tree.Written, g.tree.Settle = nil, nil
-	if g.module != nil {
-		_ = g.module.Close(g.context)
+	if g.instance != nil {
+		g.program.pool.put(g.instance)
 	}
 }
 
@@ -158,8 +157,9 @@ func (g *process) now() time.Duration {
 	if g.readings++; g.readings > 1000 {
 		tick = time.Microsecond
 	}
-	g.clock = max(g.clock+tick, g.Elapsed()+1)
-	if ahead := g.clock - g.Elapsed(); ahead > time.Millisecond {
+	elapsed := g.Elapsed()
+	g.clock = max(g.clock+tick, elapsed+1)
+	if ahead := g.clock - elapsed; ahead > time.Millisecond {
 		g.Sleep(ahead)
 	}
 	return g.clock

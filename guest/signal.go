@@ -32,6 +32,9 @@ const (
 
 // maybeDie ends a program that got a signal which it does not handle.
 func (g *process) maybeDie() {
+	if len(g.signals) == 0 {
+		return
+	}
 	g.signals = slices.DeleteFunc(g.signals, func(number byte) bool {
 		switch g.handled[uint32(number)] {
 		case byDefault:

@@ -1,17 +1,12 @@
 package guest
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/tetratelabs/wazero"
-	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/experimental"
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
@@ -35,8 +30,9 @@ type snapshots struct {
 // snapshot is a program right before main.
 type snapshot struct {
 	once    sync.Once
-	shared  int    // bytes of memory that all processes share, and that come first
-	memory  []byte // behind them
+	size    int       // of its memory
+	shared  int       // bytes of it that all processes share, and that come first
+	memory  []segment // behind them; the rest is zero
 	globals []uint64
 	asserts int      // how often it has AssertFile open, and nothing else
 	said    []string // to that
@@ -99,12 +95,9 @@ func (p *Program) freeze(s *snapshot, o *Options, name, key string) (err error) 
 				return
 			}
 			s.asserts = len(g.descriptors) - firstFree
-			content, _ := g.memory.Read(0, g.memory.Size())
+			content := g.memory
 			s.shared = p.pool.share(content, p.image.unchanged(content))
-			s.memory = slices.Clone(content[s.shared:])
-			for i := range p.image.globals {
-				s.globals = append(s.globals, g.module.ExportedGlobal(globalName(i)).Get())
-			}
+			s.size, s.memory, s.globals = len(content), nonzero(content, s.shared), g.instance.values()
 		})
 	})
 	w.RunUntil(clock.Time(time.Second))
@@ -114,35 +107,15 @@ func (p *Program) freeze(s *snapshot, o *Options, name, key string) (err error) 
 	return err
 }
 
-// load makes an instance of the program, whose memory begins with that of a snapshot, unless that is nil.
-func (g *process) load(s *snapshot) error {
-	var failed error
-	g.context = context.WithValue(context.Background(), processKey{}, g)
-	ctx := experimental.WithMemoryAllocator(g.context, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory {
-		m, err := g.program.pool.get(g, s)
-		if err != nil {
-			failed = err
-			return nothing{}
-		}
-		return m
-	}))
-	module, err := g.program.runtime.InstantiateModule(ctx, g.program.module, wazero.NewModuleConfig().WithName("").WithStartFunctions())
-	if err = errors.Join(failed, err); err != nil {
-		return err
-	}
-	g.module, g.memory = module, module.Memory()
-	return nil
-}
-
 // initialise loads the program, and runs it up to main.
 func (g *process) initialise() error {
 	if err := g.load(nil); err != nil {
 		return err
 	}
 	for _, part := range g.program.image.data {
-		g.memory.Write(part.at, part.data)
+		g.memory.write(part.at, part.data)
 	}
-	_, err := g.module.ExportedFunction(initialise).Call(g.context)
+	_, err := g.instance.module.ExportedFunction(initialise).Call(g.context)
 	return err
 }
 
@@ -150,10 +123,6 @@ func (g *process) initialise() error {
 func (g *process) resume(s *snapshot) error {
 	if err := g.load(s); err != nil {
 		return err
-	}
-	g.memory.Grow(uint32(s.shared+len(s.memory)-int(g.memory.Size())) / pageSize)
-	for i, v := range s.globals {
-		g.module.ExportedGlobal(globalName(i)).(api.MutableGlobal).Set(v)
 	}
 	for range s.asserts {
 		g.descriptors = append(g.descriptors, newAsserting(g))
@@ -163,9 +132,3 @@ func (g *process) resume(s *snapshot) error {
 	}
 	return nil
 }
-
-// nothing is the memory of a program that gets none.
-type nothing struct{}
-
-func (nothing) Reallocate(uint64) []byte { return nil }
-func (nothing) Free()                    {}

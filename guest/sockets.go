@@ -70,8 +70,8 @@ func (c call) putAddress(i int, k uint32, a udp.Addr) {
 	if a.Six {
 		port |= isSix
 	}
-	c.memory.WriteUint32Le(c.number(i)+8*k, a.Host)
-	c.memory.WriteUint32Le(c.number(i)+8*k+4, port)
+	c.memory.write32(c.number(i)+8*k, a.Host)
+	c.memory.write32(c.number(i)+8*k+4, port)
 }
 
 // address is the one that argument i and the next are.
@@ -131,7 +131,7 @@ func receiveDatagram(c call) error {
 		return err
 	}
 	c.putAddress(3, 0, from)
-	c.memory.WriteUint32Le(c.number(3)+8, uint32(n))
+	c.memory.write32(c.number(3)+8, uint32(n))
 	return nil
 }
 

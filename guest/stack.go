@@ -19,8 +19,8 @@ const (
 // where says which functions the program is in, the latest first.
 func (g *process) where() string {
 	functions := g.program.image.functions()
-	from := uint32(g.module.ExportedGlobal(globalName(stackGlobal)).Get())
-	stack, _ := g.memory.Read(from, min(mostStackBytes, g.memory.Size()-from))
+	from := uint32(g.instance.globals[stackGlobal].Get())
+	stack, _ := g.memory.read(from, min(mostStackBytes, uint32(len(g.memory))-from))
 	var frames []string
 	for ; len(stack) >= 8 && len(frames) < mostFrames; stack = stack[8:] {
 		block, function := int(stack[0])|int(stack[1])<<8, (int(stack[2])|int(stack[3])<<8|int(stack[4])<<16)-firstFunction

@@ -69,7 +69,7 @@ var wasiCalls = []definition{
 		c.put64(1, 1<<32) // a folder, whose name has one byte
 		return nil
 	}},
-	{"fd_prestat_dir_name", "III", func(c call) error { c.memory.Write(c.number(1), []byte("/")); return nil }},
+	{"fd_prestat_dir_name", "III", func(c call) error { c.memory.write(c.number(1), []byte("/")); return nil }},
 
 	{"path_open", "IIIIILLII", openPath},
 	{"path_filestat_get", "IIIII", func(c call) error {
@@ -132,8 +132,8 @@ func (c call) sizes(list []string) error {
 func (c call) texts(list []string) error {
 	at := c.number(1)
 	for i, text := range list {
-		c.memory.WriteUint32Le(c.number(0)+4*uint32(i), at)
-		c.memory.Write(at, append([]byte(text), 0))
+		c.memory.write32(c.number(0)+4*uint32(i), at)
+		c.memory.write(at, append([]byte(text), 0))
 		at += uint32(len(text)) + 1
 	}
 	return nil
@@ -247,7 +247,7 @@ func descriptorState(c call) error {
 	}
 	binary.LittleEndian.PutUint64(state[8:], 1<<64-1) // all rights
 	binary.LittleEndian.PutUint64(state[16:], 1<<64-1)
-	c.memory.Write(c.number(1), state[:])
+	c.memory.write(c.number(1), state[:])
 	return nil
 }
 
@@ -331,7 +331,7 @@ func (c call) putInfo(i int, info files.Info) {
 	for at := 40; at < len(b); at += 8 { // when it was read, written and changed: the disk notes one time
 		binary.LittleEndian.PutUint64(b[at:], uint64(int64(info.Modified)+epoch))
 	}
-	c.memory.Write(c.number(i), b[:])
+	c.memory.write(c.number(i), b[:])
 }
 
 // setModified sets when a file was modified, as argument i and these flags say.
