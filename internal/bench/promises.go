@@ -97,7 +97,7 @@ var topics = []topic{
 		},
 		promises: []promise{
 			{what: "real program: a packet echoed", unit: "µs", of: micro("Echo ns/packet"), limit: 7},
-			{what: "its start from a snapshot", unit: "ms", of: func(s sample) float64 { return s["Boot ns/boot"] / 1e6 }, limit: 2},
+			{what: "its start from a snapshot", unit: "ms", of: func(s sample) float64 { return s["Boot ns/boot"] / 1e6 }, limit: 1},
 			{what: "three Raft servers, 30 s, all faults", unit: "CPU s", of: metric("Run/raftkv s/run"), limit: 0.5},
 			{what: "the same on loopback, no faults", unit: "CPU s", of: metric("Native s/run"), limit: 10},
 			{what: "three NATS servers", unit: "CPU s", of: metric("Run/nats s/run"), limit: 2.5},

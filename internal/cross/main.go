@@ -1,5 +1,5 @@
 // Command cross runs crosshash in every way that must not make a difference, and compares what it prints byte by byte:
-// twice in one process, under the race detector, on one and eight threads, for older and newer processors of one
+// twice in one process, under the race detector, on one and eight threads, with another pace of the collector, for older and newer processors of one
 // architecture, by two releases of Go, and on another architecture. It ends with 1 if there is a difference.
 //
 // Files that are given describe real programs, which are run in place of the built-in scenarios. They are compiled once, since the release of Go
@@ -35,13 +35,14 @@ var releases = []string{"go1.26", "go1.27"}
 
 // variant is one way to build and run the program.
 type variant struct {
-	name  string
-	needs func() error // what it needs of the machine; an error says what is missing
-	build []string     // flags
-	env   []string     // of the build and the run
-	under string       // the emulator that runs it
-	args  []string
-	here  bool // -here has it, too
+	name    string
+	needs   func() error // what it needs of the machine; an error says what is missing
+	build   []string     // flags
+	env     []string     // of the build and the run
+	running []string     // of the run alone
+	under   string       // the emulator that runs it
+	args    []string
+	here    bool // -here has it, too
 }
 
 func variants() []variant {
@@ -50,9 +51,8 @@ func variants() []variant {
 		{name: "plain", here: true},
 		{name: "other seeds in between", args: []string{"-shuffle"}},
 		{name: "-race", needs: compiler, build: []string{"-race"}, env: []string{"CGO_ENABLED=1"}},
-		{name: "GOMAXPROCS=1", env: []string{"GOMAXPROCS=1"}},
+		{name: "GOMAXPROCS=1, GOGC=30", env: []string{"GOMAXPROCS=1", "GOAMD64=v1"}, running: []string{"GOGC=30"}},
 		{name: "GOMAXPROCS=8, backwards", env: []string{"GOMAXPROCS=8"}, args: []string{"-backwards"}, here: true},
-		{name: "GOAMD64=v1", needs: amd64, env: []string{"GOAMD64=v1"}},
 	}
 	for _, release := range releases {
 		if version.Lang(local) == release {
@@ -71,6 +71,7 @@ func variants() []variant {
 	if runtime.GOARCH != "arm64" {
 		arm.name += ", emulated"
 		arm.needs, arm.under = emulator, "qemu-aarch64"
+		arm.running = []string{"QEMU_CPU=cortex-a72"} // a processor with all extensions takes longer to emulate
 	}
 	return append(all, arm)
 }
@@ -183,7 +184,7 @@ func (v variant) run(ctx context.Context, dir string, args []string) (out []byte
 		command = append([]string{v.under}, command...)
 	}
 	run := exec.CommandContext(ctx, command[0], command[1:]...)
-	run.Env = env
+	run.Env = append(env, v.running...)
 	var complaint bytes.Buffer
 	run.Stderr = &complaint
 	out, err = run.Output()
@@ -211,13 +212,6 @@ func compiler() error {
 	}
 	if _, err := exec.LookPath(strings.Fields(string(cc) + " cc")[0]); err != nil {
 		return errors.New("no C compiler")
-	}
-	return nil
-}
-
-func amd64() error {
-	if runtime.GOARCH != "amd64" {
-		return errors.New("this is no amd64 machine")
 	}
 	return nil
 }
