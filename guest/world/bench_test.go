@@ -8,14 +8,18 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 const (
@@ -51,6 +55,56 @@ func BenchmarkRun(b *testing.B) {
 			b.ReportMetric((processorTime(syscall.RUSAGE_SELF)-began).Seconds()/float64(b.N), "s/run")
 		})
 	}
+}
+
+// BenchmarkMemory measures what one more node takes, late in a run: more and more runs stand still there at once. The nodes' disks and
+// whatever else a run has count, too.
+func BenchmarkMemory(b *testing.B) {
+	for _, c := range []struct {
+		file     string
+		programs int
+	}{{raftServers, 3}, {natsServers, 4}} { // the client of NATS is a program
+		b.Run(filepath.Base(filepath.Dir(c.file)), func(b *testing.B) {
+			const more = 4
+			s := scenario(b, c.file)
+			end := make(chan struct{})
+			var runs sync.WaitGroup
+			hold := func() {
+				there := make(chan struct{})
+				runs.Go(func() {
+					s.RunSeed(1, harness.Options{Started: func(w *sim.World) {
+						w.At(clock.Time(s.Plan(1).Duration), func() { close(there); <-end })
+					}})
+				})
+				<-there
+			}
+			hold()
+			one := ownMemory(b)
+			for range more {
+				hold()
+			}
+			each := (ownMemory(b) - one) / float64(more*c.programs)
+			close(end)
+			runs.Wait()
+			for b.Loop() {
+				b.ReportMetric(each/1e6, "MB/node")
+			}
+		})
+	}
+}
+
+// ownMemory is how many bytes this process has that no file has.
+func ownMemory(b *testing.B) float64 {
+	debug.FreeOSMemory()
+	status, err := os.ReadFile("/proc/self/status")
+	if err != nil {
+		b.Skip("only Linux tells: ", err)
+	}
+	_, line, _ := strings.Cut(string(status), "RssAnon:")
+	var kibibytes float64
+	_, err = fmt.Sscan(line, &kibibytes)
+	require.NoError(b, err)
+	return kibibytes * 1024
 }
 
 // BenchmarkWorkers measures how much more two workers get done than one. There are so many runs that the last one, which leaves a worker

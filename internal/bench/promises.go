@@ -92,7 +92,7 @@ var topics = []topic{
 		name: "programs",
 		probes: []probe{
 			benchmarks("guest", "Echo|Boot", "1"),
-			benchmarks("guest/world", "Run|Native", "1"),
+			benchmarks("guest/world", "Run|Native|Memory", "1"),
 			benchmarks("guest/world", "Workers", "2"),
 		},
 		promises: []promise{
@@ -101,6 +101,8 @@ var topics = []topic{
 			{what: "three Raft servers, 30 s, all faults", unit: "CPU s", of: metric("Run/raftkv s/run"), limit: 0.5},
 			{what: "the same on loopback, no faults", unit: "CPU s", of: metric("Native s/run"), limit: 10},
 			{what: "three NATS servers", unit: "CPU s", of: metric("Run/nats s/run"), limit: 2.5},
+			{what: "memory of a Raft server", unit: "MB", of: metric("Memory/raftkv MB/node"), limit: 10},
+			{what: "memory of a NATS node", unit: "MB", of: metric("Memory/nats MB/node"), limit: 10},
 			{what: "2 workers with Raft servers", unit: "× one", of: metric("Workers-2 ×one"), limit: 1.8, floor: true},
 		},
 	},
