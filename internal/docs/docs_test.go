@@ -252,6 +252,14 @@ func TestYourOwnRaft(t *testing.T) {
 	require.Less(t, lines, 300)
 }
 
+// TestSmallRaft keeps the promise in the title of its page.
+func TestSmallRaft(t *testing.T) {
+	list := blocks(read(t, "docs/small-raft.md"))
+	i := slices.IndexFunc(list, func(b block) bool { return b.name == "kv.go" })
+	require.GreaterOrEqual(t, i, 0, "the page has no kv.go")
+	require.LessOrEqual(t, strings.Count(list[i].text, "\n"), 150)
+}
+
 // volatile is what differs from run to run, or between machines: times of the wall clock, who built it.
 var volatile = regexp.MustCompile(`[\d.]+(ns|µs|ms|s) (wall|of processor time)|by go1\S+ in \S+|\t[\d.]+s\n|\([\d.]+s\)|and [\d.]+m?s\n|go1[\w.]* \w+\n`)
 
