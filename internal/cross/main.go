@@ -184,7 +184,7 @@ func (v variant) run(ctx context.Context, dir string, args []string) (out []byte
 		command = append([]string{v.under}, command...)
 	}
 	run := exec.CommandContext(ctx, command[0], command[1:]...)
-	run.Env = append(env, v.running...)
+	run.Env = slices.Concat(env, v.running)
 	var complaint bytes.Buffer
 	run.Stderr = &complaint
 	out, err = run.Output()
