@@ -12,25 +12,17 @@ type addresses struct {
 	pending []int   // where the values begin that are on the stack; less than 0 if that is not known
 }
 
-// The address of the stack is below the stack pointer, so that a call's return address is not before it. The variable that the table looks
-// at is no pointer: its address stays 0, for all places that are fixed.
-const (
-	belowStack = 8
-	fixed      = number
-)
+// The variable that the table looks at is no pointer: its address stays 0, for all places that are fixed.
+const fixed = number
 
 // findAddresses looks at the values that loads and stores get as addresses.
 func (f *function) findAddresses() {
 	a := &f.addresses
 	*a = addresses{pending: a.pending[:0]}
-	if !f.hasStack() {
+	if f.steady == 0 {
 		return
 	}
-	for i := 0; i < len(f.code); i++ {
-		if f.pushesReturn(i) { // see writePush
-			i += pushLength - 1
-			continue
-		}
+	for i := f.steady; i < len(f.code); i++ {
 		in := &f.code[i]
 		takes, leaves, known := in.effect()
 		if !known {
@@ -95,7 +87,7 @@ func (f *function) baseOf(made []instruction) (base, offset int) {
 	switch len(made) {
 	case 1:
 		if first.is(localGet, stack) {
-			return stack, belowStack
+			return stack, 0
 		}
 		if first.code == constant32 && isFixed {
 			return fixed, first.operand
@@ -107,10 +99,14 @@ func (f *function) baseOf(made []instruction) (base, offset int) {
 		if first.code == constant64 && made[1].code == wrap && isFixed {
 			return fixed, first.operand
 		}
+	case 3:
+		if first.is(localGet, stack) && made[1].is(constant32, belowStack) && made[2].code == add32 {
+			return stack, belowStack
+		}
 	case 5:
 		add := made[2].operand
 		if first.is(localGet, stack) && made[1].code == extend && made[2].code == constant64 && made[3].code == add64 && made[4].code == wrap && 0 <= add && add < 1<<30 {
-			return stack, belowStack + add
+			return stack, add
 		}
 	}
 	return -1, 0

@@ -68,6 +68,3 @@ func (f *function) callsForGood(i int) bool {
 	return c[0].code == constant32 && c[1].code == callFunction && c[2].is(globalGet, 0) && c[3].is(localSet, stack) && c[4].code == branchIf &&
 		c[5].code == endBlock
 }
-
-// plain is an instruction as it is written. An operand must be 0.
-func plain(text ...byte) instruction { return instruction{code: text[0], text: text} }

@@ -12,12 +12,7 @@ func Improve(section []byte, memory, breathe, counter int) []byte {
 	out := binary.AppendUvarint(make([]byte, 0, len(section)*5/4), uint64(functions))
 	f := function{memory: memory, breathe: breathe, counter: counter}
 	for range functions {
-		f.read(Reader{r.Bytes(r.Number())})
-		f.findTable()
-		f.aimJumps()
-		f.turnConditions()
-		f.findAddresses()
-		f.write()
+		f.improve(Reader{r.Bytes(r.Number())})
 		out = binary.AppendUvarint(out, uint64(len(f.declared)+len(f.out)))
 		out = append(append(out, f.declared...), f.out...)
 	}
@@ -33,6 +28,7 @@ type function struct {
 	code      []instruction
 	spare     []instruction // room for other code
 	table     table
+	steady    int // from this place in the code on, the stack pointer stands still; 0 if it does not
 	addresses addresses
 
 	out   []byte
@@ -45,6 +41,16 @@ const (
 	number = 0 // what the table looks at
 	stack  = 1 // the stack pointer, as global 0 has it
 )
+
+func (f *function) improve(r Reader) {
+	f.read(r)
+	f.findTable()
+	f.aimJumps()
+	f.turnConditions()
+	f.settleStack()
+	f.findAddresses()
+	f.write()
+}
 
 func (f *function) read(r Reader) {
 	groups := r.Number()

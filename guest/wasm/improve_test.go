@@ -14,18 +14,25 @@ import (
 )
 
 // TestImprovedCodeDoesTheSame runs random functions, as Go's compiler writes them, before and after. What they call moves their stack, or has
-// them stop and go on later.
+// them stop and go on later. Some move their own stack, as assembly does.
 func TestImprovedCodeDoesTheSame(t *testing.T) {
 	ends := map[string]int{}
 	engine := newEngine(t)
-	for seed := range uint64(500) {
-		section := randomFunction(rand.New(rand.NewPCG(seed, 0)))
+	for seed := range uint64(1000) {
+		body := randomFunction(rand.New(rand.NewPCG(seed, 0)))
+		section := sectionOf(body, switchesStacks)
 		plain := runFunction(t, engine, seed, section)
 		improved := runFunction(t, engine, seed, Improve(section, memoryBytes, breatheFunction, counterGlobal))
 		require.Equal(t, plain, improved, "seed %d", seed)
 		ends[plain.end]++
+		var f function
+		if f.improve(Reader{body}); f.steady > 0 {
+			ends["steady"]++
+		} else {
+			ends["moving"]++
+		}
 	}
-	for _, end := range []string{"returned", "panicked", "trapped"} {
+	for _, end := range []string{"returned", "panicked", "trapped", "steady", "moving"} {
 		assert.Greater(t, ends[end], 20, end)
 	}
 }
@@ -35,11 +42,26 @@ const (
 	stackBegins = 40_000
 	frame       = 64
 	fuel        = 60_000 // where it is
+	done        = 60_008 // likewise: the function has come to its end
 	pointers    = 0xff00 // they lead behind this, and some out of memory
 
-	breatheFunction, callFunctions, panicFunction = 0, 1, 2
-	counterGlobal                                 = 1
+	breatheFunction, hostFunction, panicFunction, growFunction, switchFunction = 0, 1, 2, 3, 5
+	counterGlobal, guardGlobal                                                 = 1, 2
 )
+
+// switchesStacks is a function that may return on another stack.
+var switchesStacks = []byte{
+	1, 1, integer32, globalGet, 0, localSet, stack,
+	constant32, 0, callFunction, hostFunction, globalGet, 0, localTee, stack, globalSet, 0, returns, endBlock,
+}
+
+func sectionOf(functions ...[]byte) []byte {
+	section := []byte{byte(len(functions))}
+	for _, f := range functions {
+		section = append(binary.AppendUvarint(section, uint64(len(f))), f...)
+	}
+	return section
+}
 
 // writer writes a function.
 type writer struct {
@@ -47,6 +69,7 @@ type writer struct {
 	out    []byte
 	blocks int
 	ended  int
+	loops  int // 1 if the blocks are in a loop
 }
 
 func (w *writer) add(code ...byte) { w.out = append(w.out, code...) }
@@ -61,21 +84,22 @@ func (w *writer) access(code byte, offset int) {
 func (w *writer) variable() int { return 2 + w.IntN(3) }
 
 func randomFunction(r *rand.Rand) []byte {
-	w := &writer{Rand: r, blocks: 2 + r.IntN(8)}
+	w := &writer{Rand: r, blocks: 2 + r.IntN(8), loops: min(1, r.IntN(4))}
 	w.add(2, 1, integer32, 4, 0x7e) // the stack pointer, and four of 64 bits
-	w.add(globalGet, 0, localSet, stack, plainBlock, noResult, loopBlock, noResult)
+	w.add(globalGet, 0, localSet, stack, plainBlock, noResult)
+	w.add(slices.Repeat([]byte{loopBlock, noResult}, w.loops)...)
 	for range w.blocks {
 		w.add(plainBlock, noResult)
 	}
 	w.add(localGet, number)
-	w.with(branchTable, w.blocks-1)
-	for label := range w.blocks {
-		w.with(byte(label), 0)
-		w.out = w.out[:len(w.out)-1]
+	w.with(branchTable, 2*w.blocks-1)
+	for label := range byte(w.blocks) {
+		w.add(label, label)
 	}
 	w.add(endBlock)
-	w.moveStack(subtract32, frame)
-	for w.ended = 1; ; w.ended++ {
+	w.ended = 1
+	w.prologue()
+	for ; ; w.ended++ {
 		for range 1 + w.IntN(6) {
 			w.statement()
 		}
@@ -83,13 +107,41 @@ func randomFunction(r *rand.Rand) []byte {
 			break
 		}
 		if w.IntN(3) == 0 {
-			w.call(callFunctions, w.ended, 0)
+			w.call(switchFunction, w.ended, 0)
+			w.add(endBlock)
+			w.forget()
+		} else {
+			w.add(endBlock)
 		}
+	}
+	w.constant(constant32, done)
+	w.add(constant32, 1, 0x36, 0, 0)
+	w.moveStack(add32, frame)
+	w.moveStack(add32, 8)
+	w.add(constant32, 0, returns)
+	w.add(slices.Repeat([]byte{endBlock, unreachable}, w.loops)...)
+	w.add(endBlock, constant32, 1, endBlock)
+	return w.out
+}
+
+func (w *writer) prologue() {
+	if w.IntN(2) == 0 {
+		w.add(localGet, stack, globalGet, guardGlobal, 0x4d, ifBlock, noResult) // at most
+		w.call(growFunction, 0, 1)
 		w.add(endBlock)
 	}
-	w.moveStack(add32, frame)
-	w.add(constant32, 0, returns, endBlock, unreachable, endBlock, constant32, 1, endBlock)
-	return append(binary.AppendUvarint([]byte{1}, uint64(len(w.out))), w.out...)
+	w.moveStack(subtract32, frame)
+	if w.IntN(8) == 0 {
+		w.add(localGet, stack, localTee, stack, globalSet, 0)
+	}
+}
+
+// forget gives all variables new values: none outlives a call.
+func (w *writer) forget() {
+	for variable := range byte(3) {
+		w.constant(constant64, pointers)
+		w.add(localSet, 2+variable)
+	}
 }
 
 func (w *writer) moveStack(by byte, bytes int) {
@@ -102,9 +154,9 @@ func (w *writer) moveStack(by byte, bytes int) {
 func (w *writer) call(function, returnsTo, inner int) {
 	w.moveStack(subtract32, 8)
 	w.add(localGet, stack)
-	w.constant(constant64, returnsTo)
+	w.constant(constant64, 2*returnsTo)
 	w.add(store64, 3, 0, constant32, 0, callFunction, byte(function), globalGet, 0, localSet, stack)
-	w.with(branchIf, inner+w.blocks-w.ended+1)
+	w.with(branchIf, inner+w.blocks-w.ended+w.loops)
 }
 
 // address leaves a random one.
@@ -147,7 +199,10 @@ func (w *writer) value() {
 }
 
 func (w *writer) statement() {
-	switch w.IntN(9) {
+	switch w.IntN(10) {
+	case 9: // a pointer into the frame
+		w.add(localGet, stack, extend)
+		w.with(localSet, w.variable())
 	case 8:
 		w.comparison()
 		w.add(extend)
@@ -166,7 +221,9 @@ func (w *writer) statement() {
 		w.call(panicFunction, w.ended, 1)
 		w.add(endBlock)
 	case 6:
-		w.jump(w.IntN(w.blocks))
+		if w.loops > 0 {
+			w.jump(min(w.blocks-1, (w.IntN(8*w.blocks)+7)/8)) // seldom to the beginning
+		}
 	case 7: // something else in an if
 		w.value()
 		w.constant(constant64, 1)
@@ -215,7 +272,7 @@ func (w *writer) jump(to int) {
 	w.add(constant32, 0, 0x4a) // greater
 	w.value()
 	w.add(wrap, 0x71, ifBlock, noResult) // and
-	w.constant(constant32, to)
+	w.constant(constant32, 2*to)
 	w.add(localSet, number)
 	w.with(branch, 1+w.blocks-w.ended)
 	w.add(endBlock)
@@ -259,6 +316,11 @@ func newEngine(t *testing.T) wazero.Runtime {
 		r.comeBack(m)
 		r.end, values[0] = "panicked", 1
 	}), i32, i32).Export("panic")
+	b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(func(ctx context.Context, m api.Module, values []uint64) {
+		m.ExportedGlobal("stack").(api.MutableGlobal).Set(uint64(ctx.Value(runKey{}).(*run).comeBack(m)))
+		m.ExportedGlobal("guard").(api.MutableGlobal).Set(0)
+		values[0] = 1
+	}), i32, i32).Export("grow")
 	_, err := b.Instantiate(t.Context())
 	require.NoError(t, err)
 	return engine
@@ -272,7 +334,7 @@ func (r *run) comeBack(m api.Module) (stack uint32) {
 	return at + 8
 }
 
-// runFunction runs the only function of a section of code, as Go's scheduler does: whenever it stops, it goes on where its stack says.
+// runFunction runs the first function of a section of code, as Go's scheduler does: whenever it stops, it goes on where its stack says.
 func runFunction(t *testing.T, engine wazero.Runtime, seed uint64, section []byte) run {
 	r := &run{random: rand.New(rand.NewPCG(seed, 1))}
 	ctx := context.WithValue(t.Context(), runKey{}, r)
@@ -283,13 +345,17 @@ func runFunction(t *testing.T, engine wazero.Runtime, seed uint64, section []byt
 		m.Memory().WriteUint64Le(8*i, r.random.Uint64())
 	}
 	m.Memory().WriteUint32Le(fuel, 50)
+	m.Memory().WriteUint32Le(done, 0)
 	for r.end == "" {
 		results, err := m.ExportedFunction("f").Call(ctx, r.next)
 		if err != nil {
 			require.ErrorContains(t, err, "out of bounds", "seed %d", seed)
 			return run{end: "trapped"} // perhaps a bit earlier than it would have
 		}
-		if results[0] == 0 {
+		// Go's scheduler goes on with the caller, whatever the result is. But 0 is only for a function that has come to its end.
+		isDone, _ := m.Memory().ReadUint32Le(done)
+		require.True(t, results[0] == 1 || isDone == 1, "seed %d", seed)
+		if isDone == 1 {
 			r.end = "returned"
 		}
 	}
@@ -308,11 +374,16 @@ func moduleOf(code []byte) []byte {
 	}
 	name := func(s string) string { return string(rune(len(s))) + s }
 	section(1, []byte{2, 0x60, 1, integer32, 1, integer32, 0x60, 0, 0})
-	section(2, []byte("\x03"+name("host")+name("breathe")+"\x00\x01"+name("host")+name("call")+"\x00\x00"+name("host")+name("panic")+"\x00\x00"))
-	section(3, []byte{1, 0})
+	host := func(function string) string { return name("host") + name(function) + "\x00" }
+	section(2, []byte("\x04"+host("breathe")+"\x01"+host("call")+"\x00"+host("panic")+"\x00"+host("grow")+"\x00"))
+	section(3, []byte{2, 0, 0})
 	section(5, []byte{1, 0, 1})
-	section(6, append(appendSigned([]byte{2, integer32, 1, constant32}, stackBegins), endBlock, integer32, 1, constant32, 1, endBlock))
-	section(7, []byte("\x03"+name("f")+"\x00\x03"+name("stack")+"\x03\x00"+name("counter")+"\x03\x01"))
+	globals := []byte{3}
+	for _, value := range []int64{stackBegins, 1, stackBegins} {
+		globals = append(appendSigned(append(globals, integer32, 1, constant32), value), endBlock)
+	}
+	section(6, globals)
+	section(7, []byte("\x04"+name("f")+"\x00\x04"+name("stack")+"\x03\x00"+name("counter")+"\x03\x01"+name("guard")+"\x03\x02"))
 	section(10, code)
 	return m
 }

@@ -53,9 +53,12 @@ const (
 	constantFloat32 = 0x43
 	constantFloat64 = 0x44
 	equalZero       = 0x45
+	atLeast32       = 0x4f // without a sign
 	add32           = 0x6a
 	subtract32      = 0x6b
+	or32            = 0x72
 	add64           = 0x7c
+	shiftRight64    = 0x88
 	wrap            = 0xa7 // 64 bits to the lower 32
 	extend          = 0xad // and back, without a sign
 	extended        = 0xfc
@@ -66,6 +69,16 @@ const (
 
 func (i *instruction) loads() bool  { return firstLoad <= i.code && i.code <= lastLoad }
 func (i *instruction) stores() bool { return firstStore <= i.code && i.code <= lastStore }
+func (i *instruction) calls() bool  { return i.code == callFunction || i.code == callPointer }
+
+// plain is an instruction as it is written. An operand must be 0.
+func plain(text ...byte) instruction { return instruction{code: text[0], text: text} }
+
+// variable is an instruction that reads or writes one.
+func variable(code byte, number int) instruction { return instruction{code: code, operand: number} }
+
+// constant is an instruction that leaves a number.
+func constant(code byte, value int) instruction { return instruction{code: code, operand: value} }
 
 // is tells whether this is an instruction with this operand.
 func (i *instruction) is(code byte, operand int) bool { return i.code == code && i.operand == operand }
@@ -130,6 +143,8 @@ func (i *instruction) appendTo(b []byte) []byte {
 	switch {
 	case i.text != nil:
 		return append(b, i.text...)
+	case i.code == constant32 || i.code == constant64:
+		return appendSigned(append(b, i.code), int64(i.operand))
 	case i.loads() || i.stores():
 		return binary.AppendUvarint(append(b, i.code, i.align), uint64(i.operand))
 	}

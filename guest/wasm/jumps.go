@@ -13,11 +13,14 @@ type table struct {
 	blocks  int    // whose ends it branches to
 	labels  []int  // for each number, how many other blocks end before
 	entered []bool // for each block, whether the table is needed to get to its end
+	entries []int  // for each of these but the first block, the least number that leads there
+
+	restarts bool // a jump leads to where the function begins
 }
 
 func (f *function) findTable() {
 	t := &f.table
-	*t = table{labels: t.labels[:0], entered: t.entered[:0]}
+	*t = table{labels: t.labels[:0], entered: t.entered[:0], entries: t.entries}
 	at := 0
 	for at < len(f.code) && f.code[at].code != branchTable {
 		at++
@@ -31,13 +34,13 @@ func (f *function) findTable() {
 	}
 	t.blocks = at - 1 - first
 	t.looped = f.code[first-1].code == loopBlock
-	r := Reader{f.code[at].text[1:]}
+	r, least := Reader{f.code[at].text[1:]}, 0
 	for range r.Number() + 1 {
 		label := r.Number()
-		if label >= t.blocks {
+		if label >= t.blocks || label < least || len(t.labels) == 0 && label > 0 { // Go's begin with the first block, and never go back
 			return
 		}
-		t.labels = append(t.labels, label)
+		t.labels, least = append(t.labels, label), label
 	}
 	t.at = at
 }
@@ -67,7 +70,7 @@ func (f *function) aimJumps() {
 		case t.looped && in.is(branch, inner+t.blocks-ended) && f.code[i-1].is(localSet, number) && f.code[i-2].code == constant32:
 			to := t.labels[min(uint32(f.code[i-2].operand), uint32(len(t.labels)-1))]
 			if to < ended {
-				t.entered[to] = true
+				t.entered[to], t.restarts = true, t.restarts || to == t.labels[0]
 				continue
 			}
 			in.operand, in.text = inner+to-ended, nil

@@ -18,6 +18,9 @@ func (f *function) write() {
 	f.out, f.open, f.known = f.out[:0], f.open[:0], 0
 	for i := 0; i < len(f.code); i++ {
 		in := &f.code[i]
+		if i == f.steady && f.table.at == 0 {
+			f.maybeCheck(stack, f.addresses.reach[stack])
+		}
 		switch {
 		case i+1 == f.table.at:
 			f.writeTable()
@@ -25,14 +28,14 @@ func (f *function) write() {
 		case in.base > 0:
 			f.writeAddress(int(in.base)-1, int(in.reach))
 			i += int(in.length) - 1
-		case f.known.has(stack) && f.pushesReturn(i):
-			f.writePush(&f.code[i+6])
-			i += pushLength - 1
 		default:
 			f.follow(i)
 			f.out = in.appendTo(f.out)
 			if in.code == loopBlock {
 				f.writeBreath()
+			}
+			if in.code == endBlock && f.steady > 0 && i >= f.steady-1 && len(f.code) > i+1 {
+				f.keepChecks()
 			}
 			if in.keeps > 0 {
 				f.emit(localTee, f.address(int(in.keeps)))
@@ -68,7 +71,7 @@ func (f *function) follow(i int) {
 		if in.code == branch {
 			f.known = allVariables // nobody comes here
 		}
-	case branchTable:
+	case branchTable: // one that is not Go's
 		for i := range f.open {
 			f.open[i].known = 0
 		}
@@ -95,12 +98,8 @@ func (f *function) end() {
 
 // emit writes an instruction with one operand.
 func (f *function) emit(code byte, operand int) {
-	f.out = append(f.out, code)
-	if code == constant32 {
-		f.out = appendSigned(f.out, int64(operand))
-		return
-	}
-	f.out = binary.AppendUvarint(f.out, uint64(operand))
+	in := instruction{code: code, operand: operand}
+	f.out = in.appendTo(f.out)
 }
 
 // address is the variable that has the address of another.
@@ -108,81 +107,90 @@ func (f *function) address(variable int) int { return f.variables + variable }
 
 // writeAddress writes the address of a variable, which is then known to be within memory, with so many bytes behind it.
 func (f *function) writeAddress(variable, reach int) {
+	if variable == stack {
+		f.emit(localGet, stack)
+		return
+	}
 	if !f.known.has(variable) {
 		f.known.add(variable)
-		switch variable {
-		case stack:
-			f.emit(localGet, stack)
-			f.emit(constant32, belowStack)
-			f.out = append(f.out, subtract32)
-			f.emit(localSet, f.address(stack))
-		case fixed:
-		default:
+		if variable == fixed {
+			reach = f.addresses.reach[fixed]
+			f.emit(constant32, 0)
+		} else {
 			f.emit(localGet, variable)
 			f.out = append(f.out, wrap)
-			f.emit(localSet, f.address(variable))
 		}
-		if variable < len(f.addresses.reach) {
-			reach = f.addresses.reach[variable]
-		}
+		f.emit(localSet, f.address(variable))
 	}
-	if reach > 0 { // nobody wants this value, so nothing is left of it but the check
-		f.emit(localGet, f.address(variable))
-		f.out = binary.AppendUvarint(append(f.out, loadByte, 0), uint64(reach-1))
-		f.out = append(f.out, drop)
-	}
+	f.maybeCheck(f.address(variable), reach)
 	f.emit(localGet, f.address(variable))
 }
 
-const pushLength = 8 // of what pushesReturn looks for, in instructions
-
-// pushesReturn tells whether a call begins here: it puts where it returns to on the stack.
-func (f *function) pushesReturn(i int) bool {
-	if i+pushLength > len(f.code) || !f.code[i].is(localGet, stack) || !f.code[i+1].is(constant32, belowStack) {
-		return false
+// maybeCheck has wazero check so many bytes behind an address. Nobody wants the value, so nothing is left of it but the check.
+func (f *function) maybeCheck(address, reach int) {
+	if reach > 0 {
+		f.emit(localGet, address)
+		f.out = binary.AppendUvarint(append(f.out, loadByte, 0), uint64(reach-1))
+		f.out = append(f.out, drop)
 	}
-	c := f.code[i+2 : i+pushLength]
-	return c[0].code == subtract32 && c[1].is(localTee, stack) && c[2].is(globalSet, 0) && c[3].is(localGet, stack) && c[4].code == constant64 && c[5].is(store64, 0)
 }
 
-func (f *function) writePush(returnsTo *instruction) {
-	f.emit(localGet, f.address(stack))
-	f.emit(globalSet, 0)
-	f.emit(localGet, f.address(stack))
-	f.out = append(returnsTo.appendTo(f.out), store64, 3, 0)
+// keepChecks has wazero remember what it has checked of the stack and of fixed places. Where two ways meet, it knows a variable's value again
+// only the first time that it is read. So that value is put back into the variable.
+func (f *function) keepChecks() {
+	f.emit(localGet, stack)
+	f.emit(localSet, stack)
+	if f.known.has(fixed) {
+		f.emit(localGet, f.address(fixed))
+		f.emit(localSet, f.address(fixed))
+	}
 }
 
-// writeTable writes the table and what it looks at. Calls come to the beginning, and the processor foresees that best if they do not go
-// through the table. Ends that need no table are reached only by code before them, and wazero knows more there.
+// writeTable writes comparisons in the place of the table, since wazero forgets behind a table what it has checked. Calls come to the
+// beginning, and pass all of them with one branch. Ends that need no table are reached only by code before them, and wazero knows more there.
 func (f *function) writeTable() {
 	t := &f.table
-	f.emit(localGet, number)
-	f.out = append(f.out, equalZero, ifBlock, noResult)
-	f.emit(branch, t.labels[0]+1)
-	f.out = append(f.out, endBlock, plainBlock, noResult)
-	f.emit(localGet, number)
-	f.emit(branchTable, len(t.labels)-1)
-	for _, label := range t.labels {
-		if t.entered[label] {
-			f.out = binary.AppendUvarint(f.out, uint64(label+1))
-		} else {
-			f.out = append(f.out, 0)
+	f.maybeCheck(stack, f.addresses.reach[stack])
+	t.entries = t.entries[:0]
+	for n, label := range t.labels {
+		if label > 0 && t.entered[label] && label != t.labels[n-1] {
+			t.entries = append(t.entries, n)
+			f.open[len(f.open)-1-label].known &= f.known
 		}
 	}
+	if len(t.entries) > 0 {
+		f.writeIfFrom(t.entries[0])
+		f.writeSearch(t.entries, 1)
+		f.out = append(f.out, elseBlock, endBlock)
+	}
+}
+
+// writeSearch branches to the end that the table has for the last of these numbers that is reached. So many blocks have begun since.
+func (f *function) writeSearch(entries []int, depth int) {
+	half := len(entries) / 2
+	if half == 0 {
+		f.emit(branch, depth+f.table.labels[entries[0]])
+		return
+	}
+	f.writeIfFrom(entries[half])
+	f.writeSearch(entries[half:], depth+1)
+	f.out = append(f.out, elseBlock)
+	f.writeSearch(entries[:half], depth+1)
 	f.out = append(f.out, endBlock, unreachable)
-	for label, entered := range t.entered {
-		if entered {
-			f.open[len(f.open)-1-label].known = 0
-		}
-	}
-	f.known = allVariables
+}
+
+// writeIfFrom begins an if for the numbers from this one on.
+func (f *function) writeIfFrom(least int) {
+	f.emit(localGet, number)
+	f.emit(constant32, least)
+	f.out = append(f.out, atLeast32, ifBlock, noResult)
 }
 
 // writeBreath writes what a loop counts at its beginning. It begins anew after the call, so that the call is no part of it. A
 // function that branches enters its loop with each call, so a recursion without end is counted, too.
 func (f *function) writeBreath() {
 	f.emit(globalGet, f.counter)
-	f.out = append(f.out, equalZero, ifBlock, noResult)
+	f.out = append(f.out, ifBlock, noResult, elseBlock)
 	f.emit(callFunction, f.breathe)
 	f.emit(branch, 1)
 	f.out = append(f.out, endBlock)
