@@ -81,7 +81,9 @@ func main() {
 	plans := flag.String("plans", "10000", "draw the plans of seeds 1 to `n`, by turns of all scenarios")
 	here := flag.Bool("here", false, "run each seed only twice, by one build")
 	sound := flag.Bool("sound", false, "fail if a run is not valid, too")
+	race := flag.Bool("race", true, "run under the race detector, too, which makes real programs slow")
 	flag.Parse()
+	chosen := slices.DeleteFunc(variants(), func(v variant) bool { return *here && !v.here || !*race && v.name == "-race" })
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
 	dir, err := os.MkdirTemp("", "cross")
@@ -98,7 +100,7 @@ func main() {
 		}
 		args = append(args, file+","+programs)
 	}
-	ok := compare(ctx, dir, args, flag.NArg() > 0, *here)
+	ok := compare(ctx, dir, args, flag.NArg() > 0, chosen)
 	os.RemoveAll(dir)
 	if !ok {
 		os.Exit(1)
@@ -127,14 +129,11 @@ func compile(ctx context.Context, file, dir string) (string, error) {
 
 // compare runs the variants and prints a line for each. It is false if one differs from the first, fails, or is missing
 // where it may not be.
-func compare(ctx context.Context, dir string, args []string, guests, here bool) bool {
+func compare(ctx context.Context, dir string, args []string, guests bool, chosen []variant) bool {
 	fmt.Printf("%-24s %8s %8s %8s  %s\n", "variant", "hashes", "build s", "run s", "against plain, "+runtime.Version()+" "+runtime.GOARCH)
 	var plain []byte
 	good := true
-	for _, v := range variants() {
-		if here && !v.here {
-			continue
-		}
+	for _, v := range chosen {
 		if v.needs != nil {
 			if err := v.needs(); err != nil {
 				result := "SKIPPED: " + err.Error()
