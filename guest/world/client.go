@@ -99,9 +99,12 @@ func (c *client) finish(number int, ops []nemesis.Op) {
 	}
 	last := 1_000_000 * number // no operation of the plan has such a value
 	for _, kind := range slices.Sorted(maps.Keys(c.world.Clients.Operations)) {
-		for done := false; !done; {
+		for {
 			last++
-			done = c.do(nemesis.Op{Client: number, Kind: kind, Key: key, Value: fmt.Sprintf("v%d", last), Arg: "nothing"}, forGood)
+			if c.do(nemesis.Op{Client: number, Kind: kind, Key: key, Value: fmt.Sprintf("v%d", last), Arg: "nothing"}, forGood) {
+				break
+			}
+			c.moveOn() // a server that stays cut off may take each write, and never learn what became of it
 		}
 	}
 	for _, kind := range c.world.Clients.model().operations {
@@ -145,9 +148,13 @@ func (c *client) do(op nemesis.Op, until time.Duration) bool {
 			o.Fail()
 			return false
 		}
-		c.server = c.server%sim.NodeID(len(c.world.Nodes)) + 1
-		c.Sleep(pause)
+		c.moveOn()
 	}
+}
+
+func (c *client) moveOn() {
+	c.server = c.server%sim.NodeID(len(c.world.Nodes)) + 1
+	c.Sleep(pause)
 }
 
 // effect is what is known of a request.

@@ -108,8 +108,8 @@ func (s store) answer(r *http.Request, value string) (status int, text string) {
 	return http.StatusOK, ""
 }
 
-// serve answers with what the store says, but for every seventh answer if it is wrong.
-func serve(s store, wrong func(status int, text string) (int, string)) func(sim.NodeID) sim.Node {
+// serve answers with what the store says, but for one in so many answers, which is wrong.
+func serve(s store, every int, wrong func(status int, text string) (int, string)) func(sim.NodeID) sim.Node {
 	return func(sim.NodeID) sim.Node {
 		return sim.Spawn(func(p *sim.Proc) {
 			c := tcp.NewClient(p)
@@ -128,7 +128,7 @@ func serve(s store, wrong func(status int, text string) (int, string)) func(sim.
 				}
 				value, _ := io.ReadAll(r.Body)
 				status, text := s.answer(r, string(value))
-				if wrong != nil && answers%7 == 0 {
+				if wrong != nil && answers%every == 0 {
 					status, text = wrong(status, text)
 				}
 				response := http.Response{StatusCode: status, ProtoMajor: 1, ProtoMinor: 1, Close: true, Body: io.NopCloser(strings.NewReader(text))}
@@ -165,24 +165,40 @@ func TestClientsJudgeServers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := &World{Name: name, Program: "-", Nodes: Count(1), Clients: Clients{Port: 80, Model: name, Operations: c.operations}}
 			require.NoError(t, w.Check())
-			run := func(wrong func(int, string) (int, string)) harness.Result {
-				m := w.Clients.model()
-				s := &harness.Scenario{Name: name, Space: w.space(), Tail: tail, Linear: m.linear, Judge: m.judge, Build: func(r *harness.Run) {
-					r.AddServers(serve(store{}, wrong))
-					served := w.addClients(r)
-					served.Budget = time.Minute
-					r.Liveness("clients are served", served)
-				}}
-				p := s.Plan(1)
-				p.Faults = nil
-				return s.Run(p, harness.Options{})
-			}
-			result := run(right)
+			result := runWithoutFaults(w, serve(store{}, 7, right))
 			assert.Equal(t, checkers.Valid, result.Verdict, result.Detail)
 			assert.Greater(t, result.Contents.Get("ok"), int64(100))
-			assert.Equal(t, checkers.Invalid, run(c.wrong).Verdict)
+			assert.Equal(t, checkers.Invalid, runWithoutFaults(w, serve(store{}, 7, c.wrong)).Verdict)
 		})
 	}
+}
+
+// A server that is cut off for good may take each write, and never learn what became of it. The cluster is not to blame while others serve.
+func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
+	w := &World{Name: "cut off", Program: "-", Nodes: Count(2), Clients: Clients{Port: 80, Operations: map[string]Request{"put": {Method: "PUT", Path: "/{key}"}}}}
+	require.NoError(t, w.Check())
+	fails := serve(store{}, 1, func(int, string) (int, string) { return http.StatusInternalServerError, "" })
+	result := runWithoutFaults(w, func(id sim.NodeID) sim.Node {
+		if id == 1 {
+			return fails(id)
+		}
+		return serve(store{}, 1, nil)(id)
+	})
+	assert.Equal(t, checkers.Valid, result.Verdict, result.Detail)
+	assert.Contains(t, runWithoutFaults(w, fails).Detail, "asks in vain")
+}
+
+func runWithoutFaults(w *World, servers func(sim.NodeID) sim.Node) harness.Result {
+	m := w.Clients.model()
+	s := &harness.Scenario{Name: w.Name, Space: w.space(), Tail: tail, Linear: m.linear, Judge: m.judge, Build: func(r *harness.Run) {
+		r.AddServers(servers)
+		served := w.addClients(r)
+		served.Budget = time.Minute
+		r.Liveness("clients are served", served)
+	}}
+	p := s.Plan(1)
+	p.Faults = nil
+	return s.Run(p, harness.Options{})
 }
 
 func TestFaultsThatOutlastTheOthersCanBeLeftOut(t *testing.T) {
@@ -259,7 +275,7 @@ func TestAClientInGo(t *testing.T) {
 		}
 	}
 	s := &harness.Scenario{Name: "go", Space: w.space(), Tail: tail, Linear: checkers.KVModel, Build: func(r *harness.Run) {
-		r.AddServers(serve(store{}, nil))
+		r.AddServers(serve(store{}, 1, nil))
 		served := w.addClients(r)
 		served.Budget = time.Minute
 		r.Liveness("clients are served", served)
