@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/pulse"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -194,6 +195,18 @@ func TestTheEndOfAProgramSaysWhy(t *testing.T) {
 		end.Why = why.Why
 		assert.Equal(t, why, end, deeds)
 	}
+}
+
+func TestMemoryEndsAlsoWithoutALimit(t *testing.T) {
+	tr := try(t, 1, guest.Options{Again: -1}, "reserve")
+	tr.run(t, time.Second)
+	assert.Equal(t, []guest.Ended{{Code: 2, Exhausted: "memory", Why: "it asked for more than 1024 MiB of memory"}}, tr.ends)
+}
+
+func TestAProgramThatComputesSaysSo(t *testing.T) {
+	before := pulse.Beats()
+	try(t, 1, guest.Options{Again: -1, Busy: 100}, "spin").run(t, time.Second)
+	assert.GreaterOrEqual(t, pulse.Beats()-before, uint64(9))
 }
 
 func TestAProgramRecovers(t *testing.T) {

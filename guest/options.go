@@ -18,10 +18,10 @@ type Options struct {
 	Name  string                // of the machine; empty: that of the node
 	Files map[string]string     // that are there and cannot be changed, such as "etc/server.conf"
 
-	// Memory is how many bytes the program may use; 0 means MostMemory.
+	// Memory is how many bytes the program may use; 0 means MostMemory, and so does more.
 	Memory int64
-	// Busy is for how many million turns of its loops the program may compute without a pause; 0 means 5000, which take some ten
-	// seconds.
+	// Busy is for how many million turns of its loops the program may compute without a pause; 0 means 2000. An empty loop takes
+	// up to ten seconds for these.
 	Busy int
 	// Delay is how long after the first boot the program starts.
 	Delay time.Duration

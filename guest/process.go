@@ -125,12 +125,7 @@ func firstLine(text string) string {
 	return line
 }
 
-func (g *process) most() int64 {
-	if g.options.Memory == 0 {
-		return MostMemory
-	}
-	return g.options.Memory
-}
+func (g *process) most() int64 { return min(cmp.Or(g.options.Memory, MostMemory), MostMemory) }
 
 // exhausted ends a program that uses something up.
 type exhausted struct{ what, text string }

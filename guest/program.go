@@ -38,7 +38,7 @@ func Open(file, cache string) (*Program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is no program for guests: %w; seedbed build makes one", file, err)
 	}
-	config := wazero.NewRuntimeConfig().WithDebugInfoEnabled(false).WithMemoryLimitPages(MostMemory / pageSize)
+	config := wazero.NewRuntimeConfig().WithDebugInfoEnabled(false) // with no limit of memory: a process has its own, and learns when that is reached
 	if cache != "" {
 		compiled, err := wazero.NewCompilationCacheWithDir(cache)
 		if err != nil {

@@ -34,6 +34,9 @@ func (g *process) where() string {
 		if !slices.Contains(frames, name) {
 			frames = append(frames, name)
 		}
+		if name == "main.main" { // what follows is ours, or left over from earlier calls
+			break
+		}
 	}
 	if len(frames) == 0 {
 		return "a place that its stack does not tell"

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/pulse"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -51,6 +52,7 @@ type sight struct {
 	phase phase
 	nodes int
 	steps uint64
+	beats uint64 // of real programs that compute
 }
 
 // StuckAfter is how long a run may go without a step, or without a node that Build adds, and how long it may be judged. Large
@@ -127,7 +129,7 @@ func (d *Watchdog) tick() {
 
 func (w *Watch) look() sight {
 	steps, _, _ := w.world.Where()
-	return sight{phase(w.phase.Load()), w.world.Nodes(), steps}
+	return sight{phase(w.phase.Load()), w.world.Nodes(), steps, pulse.Beats()}
 }
 
 // What looks at all nodes, such as a wait of Liveness, takes longer where there are many; and what looks at all that has

@@ -2,6 +2,7 @@ package harness_test
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/pulse"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -41,6 +43,22 @@ func TestWatchdogFindsAHandlerThatHangs(t *testing.T) {
 }
 
 func waitFor(never chan int) { <-never }
+
+func TestWatchdogWaitsForAProgramThatComputes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var computes sync.Once
+		s := calls("toy/computes", func(sim.Env) {
+			computes.Do(func() {
+				for range 100 {
+					time.Sleep(time.Second)
+					pulse.Beat()
+				}
+			})
+		})
+		s.RunSeed(1, harness.Options{Watchdog: harness.NewWatchdog(harness.StuckAfter, func(report string) { t.Error(report) })})
+		time.Sleep(harness.StuckAfter) // its last tick
+	})
+}
 
 // Each phase of a run can hang, and the report says which does.
 func TestWatchdogTellsWhatHangs(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -119,6 +120,8 @@ func (w *World) Check() error {
 		return fmt.Errorf("there is no program: name a main package, such as ./cmd/server")
 	case len(w.Nodes) == 0:
 		return fmt.Errorf("there are no nodes: say how many, or name them")
+	case w.Memory > guest.MostMemory:
+		return fmt.Errorf("memory: a program can have 1 GiB at most")
 	case w.Restart != "" && w.Restart != "boot":
 		return fmt.Errorf("restart: %q is not known: leave it out, or write boot", w.Restart)
 	case slices.ContainsFunc(w.Output, func(l Line) bool { return !slices.Contains([]string{"", "disk", "majority"}, l.Excuse) }):

@@ -31,6 +31,7 @@ func TestAWrongFileIsRefusedWithOneLine(t *testing.T) {
 		"program: .\nnodes: 0":               `line 2: "0" is no number of nodes from 1 to 255`,
 		"program: .\nnodes: [a, b]":          "line 2: nodes are a number, or names with what each has: {n1: {args: -first}, n2: {}}",
 		"program: .\nnodes: {a: {arg: x}}":   `line 2: there is no "arg" here`,
+		"program: .\nnodes: 1\nmemory: 2GB":  "memory: a program can have 1 GiB at most",
 		"program: .\nnodes: 1\nmemory: much": `line 3: "much" is no size: write 256MB`,
 		"program: .\nnodes: 1\noutput: [{match: '('}]":                             "line 3: error parsing regexp: missing closing ): `(`",
 		"program: .\nnodes: 1\nclients: {operations: {get: GET /x}}":               "clients have no port",

@@ -28,6 +28,7 @@ type rule struct {
 
 // rules has a rule for each package, lower floors first. Imports run one way, up the page.
 var rules = []rule{
+	{pkg: "internal/pulse"},    // that a real program still computes
 	{pkg: "internal/layout"},   // how Go lays out values
 	{pkg: "internal/protobuf"}, // what protobuf messages say
 	{pkg: "clock", linted: true},
@@ -45,7 +46,7 @@ var rules = []rule{
 	{pkg: "export", ours: "trace checkers sim clock"}, // never a scenario
 	{pkg: "report", ours: "trace nemesis sim clock"},
 	{pkg: "histories", ours: "checkers sim clock internal/charset", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
-	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock"},                         // never a model
+	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock internal/pulse"},          // never a model
 	{pkg: "harness/group", ours: "harness models/replicated checkers nemesis netsim trace sim clock"}, // any replicated log, and no protocol
 	{pkg: "scenarios/*", ours: "harness harness/group models/* checkers nemesis netsim disksim wal trace sim clock"},
 	{pkg: "scenarios", ours: "harness scenarios/*"},
@@ -59,7 +60,7 @@ var rules = []rule{
 	{pkg: "guest/udp", ours: "guest/wasi sim", linted: true},
 	{pkg: "guest/files", ours: "guest/wasi sim clock", linted: true},
 	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"}, // which only its tests import
-	{pkg: "guest", ours: "clock disksim guest/files guest/tcp guest/udp guest/wasi guest/wasm sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest", ours: "clock disksim guest/files guest/tcp guest/udp guest/wasi guest/wasm internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
 	{pkg: "guest/world", ours: "checkers guest guest/build guest/maelstrom guest/tcp harness nemesis sim clock", others: "go.yaml.in/yaml/v3"},
 	{pkg: "guest/build"}, // runs the go command, and knows no world

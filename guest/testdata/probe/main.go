@@ -35,6 +35,7 @@ var deeds = map[string]func(arg string){
 			kept = append(kept, slices.Repeat([]byte{1}, 1<<20))
 		}
 	},
+	"reserve": func(string) { fmt.Printf("%p\n", make([]byte, 1<<30)) },
 	"print": func(string) {
 		for {
 			fmt.Println(strings.Repeat("x", 1000))
