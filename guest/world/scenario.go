@@ -48,8 +48,8 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		Build: func(r *harness.Run) {
 			expectAssertions(r, known)
 			watchAssertions(r)
-			w.build(r, program, nodes)
-			addWorkload(r)
+			running := w.build(r, program, nodes)
+			addWorkload(r, running)
 		},
 		Fits: func(p nemesis.Plan) error {
 			if p.Nodes != len(w.Nodes) {
@@ -183,8 +183,8 @@ func (w *World) space() nemesis.Space {
 	return s
 }
 
-// build adds the programs and their clients to a run.
-func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Options) {
+// build adds the programs and their clients to a run, and returns the wait for all programs to run.
+func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Options) (running harness.Progress) {
 	var cluster *maelstrom.Cluster
 	if w.Maelstrom.Workload != "" {
 		cluster = w.Maelstrom.Cluster(r, names(w.Nodes, func(n Node) string { return n.Name }))
@@ -203,7 +203,7 @@ func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Opti
 	}
 	w.watchOutput(r)
 	recovery := cmp.Or(w.Recovery, time.Minute)
-	running := w.watchPrograms(r)
+	running = w.watchPrograms(r)
 	running.Budget = recovery
 	r.Liveness("all programs run", running)
 	var served harness.Progress
@@ -211,10 +211,23 @@ func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Opti
 	case cluster != nil:
 		served = cluster.Build()
 	case len(w.Clients.Operations) == 0 && w.Clients.Body == nil:
-		return
+		return running
 	default:
 		served = w.addClients(r)
 	}
 	served.Budget = recovery
-	r.Liveness("clients are served", served)
+	r.Liveness("clients are served", withCause(running, served))
+	return running
+}
+
+// withCause has a wait that fails tell first of a program that does not run. The wait for programs would tell it, but mostly ends later.
+func withCause(running, p harness.Progress) harness.Progress {
+	waiting := p.Waiting
+	p.Waiting = func() string {
+		if cause := running.Waiting(); cause != "" {
+			return cause + "; " + waiting()
+		}
+		return waiting()
+	}
+	return p
 }

@@ -23,9 +23,9 @@ type Workload struct {
 }
 
 // openWorkload returns what adds the workload to a run.
-func (w *World) openWorkload(ctx context.Context, progress io.Writer) (add func(r *harness.Run), err error) {
+func (w *World) openWorkload(ctx context.Context, progress io.Writer) (add func(r *harness.Run, running harness.Progress), err error) {
 	if w.Workload.Program == "" {
-		return func(*harness.Run) {}, nil
+		return func(*harness.Run, harness.Progress) {}, nil
 	}
 	program, known, err := w.open(ctx, w.Workload.Program, progress)
 	if err != nil {
@@ -37,13 +37,14 @@ func (w *World) openWorkload(ctx context.Context, progress io.Writer) (add func(
 		o.Env = append(o.Env, name+"="+w.Workload.Env[name])
 	}
 	hearAssertions(program, &o)
-	return func(r *harness.Run) {
+	return func(r *harness.Run, running harness.Progress) {
 		expectAssertions(r, known)
-		w.addWorkload(r, program, o)
+		r.Liveness("the workload ends", withCause(running, w.addWorkload(r, program, o)))
 	}, nil
 }
 
-func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Options) {
+// addWorkload returns the wait for its end.
+func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Options) harness.Progress {
 	said, ended := "nothing", false
 	o.Line = func(env sim.Env, line string) {
 		said = line
@@ -62,9 +63,9 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 			return fmt.Sprintf("it ended with code %d, and said: %s", end.Code, cmp.Or(end.Why, said))
 		})
 	})
-	r.Liveness("the workload ends", harness.Progress{
+	return harness.Progress{
 		Budget:  cmp.Or(w.Recovery, time.Minute),
 		Await:   func() (uint64, bool) { return 0, ended },
 		Waiting: func() string { return "the last that it said: " + said },
-	})
+	}
 }

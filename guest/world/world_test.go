@@ -234,6 +234,24 @@ func TestNobodyLeadsWithoutAMajority(t *testing.T) {
 	}
 }
 
+// The wait for all programs makes progress as long as one comes up, so that for the workload ends before it.
+func TestWhoWaitsInVainIsToldOfAProgramThatDoesNotRun(t *testing.T) {
+	for want, args := range map[string]Words{
+		`\): n2's program has ended \d+ times, last with code 2: panic: .*index out of range.*; the last that it said: I lead$`: nil,
+		`\): the last that it said: I lead$`: {"alone"},
+	} {
+		w := &World{Name: "down", Folder: "testdata/leader", Program: ".", Recovery: 10 * time.Second}
+		w.Nodes, w.Workload = []Node{{Name: "n1", Args: Words{"alone"}}, {Name: "n2", Args: args}}, Workload{Program: ".", Args: Words{"alone"}}
+		s, err := w.Scenario(t.Context(), os.Stderr)
+		require.NoError(t, err)
+		p := s.Plan(1)
+		p.Faults, p.Core, p.Duration = nil, nil, time.Second
+		r := s.Run(p, harness.Options{})
+		assert.Equal(t, `eventually "the workload ends"`, r.Property)
+		assert.Regexp(t, want, r.Detail)
+	}
+}
+
 func TestWhatBelongsToOneNode(t *testing.T) {
 	match := Pattern{regexp.MustCompile(`leads (term \d+)|stands for (term \d+)`)}
 	w := &World{Name: "x", Program: "-", Nodes: Count(2), Output: []Line{{Match: match, OneNode: "one leader a term"}}}
