@@ -91,7 +91,7 @@ reach:
 shots:
 	$(GO) run ./internal/shots
 
-# Worlds of real programs: those whose first hundred seeds are valid, and those in which these find bugs.
+# Worlds of real programs: those in which seeds seldom or never find a bug, and those in which many do.
 SOUND := $(patsubst %,realworld/%.yaml,raftkv/seedbed nats/seedbed etcd/seedbed limits/seedbed memberlist/seedbed workflows/seedbed \
 	engines/bbolt engines/etcdwal engines/goleveldb engines/pebble engines/rosedb-fresh)
 FOUND := $(patsubst %,realworld/%.yaml,engines/badger engines/raftwal engines/rosedb engines/tidwall)
@@ -139,6 +139,6 @@ mistakes:
 mutants:
 	$(GO) run ./cmd/seedbed mutants --write docs/mutants.md
 
-# Published bugs of old versions of etcd's Raft, found by ordinary sweeps, as docs/found.md tells. ONLY=REGEXP looks for some of them.
+# Published bugs of old versions of etcd's Raft, found by ordinary sweeps, as docs/etcd-raft-bugs.md tells. ONLY=REGEXP looks for some of them.
 realworld:
 	$(GO) -C realworld/etcdraft run ./found -only '$(ONLY)'

@@ -39,7 +39,7 @@ These bugs were published. Old versions of the library have them; two are in the
 old versions get the [scenarios](etcd-raft.md), faults and checks of the newest, and nothing is tailored to a bug. They come from the Go
 module proxy, and run as they were released.
 
-Bugs of [storage engines](storage-engines.md#what-was-found) and of [servers](servers.md) are on pages of their own.
+Bugs of [servers and storage engines](found.md) are on a page of their own.
 
 - **seed**: the first that shows the bug. All before it were run, from seed 1 on; for the last bug from 20000001 on. **CPU s**: the processor
   time until then.
