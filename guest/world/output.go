@@ -130,6 +130,7 @@ const steady = 3 * time.Second
 
 // life is what is known of a node's program.
 type life struct {
+	said  string     // its last line, which tells why it ends if it has not panicked
 	since clock.Time // of the latest start
 	runs  bool
 	ends  int
@@ -137,8 +138,7 @@ type life struct {
 }
 
 // watchPrograms checks that programs keep to their limits, and returns the wait until all run.
-func (w *World) watchPrograms(r *harness.Run) harness.Progress {
-	lives := make([]life, len(w.Nodes))
+func watchPrograms(r *harness.Run, lives []life) harness.Progress {
 	limits := r.Checks.Always("programs keep to their limits")
 	r.World.Watch(func(s *sim.Step) {
 		if int(s.Node) > len(lives) {
@@ -151,6 +151,8 @@ func (w *World) watchPrograms(r *harness.Run) harness.Progress {
 			limits.Hold()
 		case guest.Ended:
 			l.runs, l.last = false, f
+			l.last.Why = cmp.Or(f.Why, l.said, "it said nothing")
+			l.said = ""
 			l.ends++
 			r.Contents.Add("programs ended", 1)
 			limits.Check(f.Exhausted == "", func() string { return fmt.Sprintf("%s: %s", r.Name(s.Node), f.Why) })

@@ -189,21 +189,24 @@ func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Opti
 	if w.Maelstrom.Workload != "" {
 		cluster = w.Maelstrom.Cluster(r, names(w.Nodes, func(n Node) string { return n.Name }))
 	}
+	lives := make([]life, len(nodes))
 	for i := range nodes {
 		o := nodes[i]
-		o.Line = w.line
+		o.Line = func(env sim.Env, line string) {
+			lives[i].said = line
+			if cluster != nil {
+				cluster.Hear(i, line)
+			}
+			w.line(env, line)
+		}
 		if cluster != nil {
 			o.Console = cluster.Console(i)
-			o.Line = func(env sim.Env, line string) {
-				cluster.Hear(i, line)
-				w.line(env, line)
-			}
 		}
 		r.World.Add(program.Nodes(o))
 	}
 	w.watchOutput(r)
 	recovery := cmp.Or(w.Recovery, time.Minute)
-	running = w.watchPrograms(r)
+	running = watchPrograms(r, lives)
 	running.Budget = recovery
 	r.Liveness("all programs run", running)
 	var served harness.Progress

@@ -238,6 +238,7 @@ func TestNobodyLeadsWithoutAMajority(t *testing.T) {
 func TestWhoWaitsInVainIsToldOfAProgramThatDoesNotRun(t *testing.T) {
 	for want, args := range map[string]Words{
 		`\): n2's program has ended \d+ times, last with code 2: panic: .*index out of range.*; the last that it said: I lead$`: nil,
+		`\): n2's program has ended \d+ times, last with code 1: .*cannot lead; the last that it said: I lead$`:                 {"fails"},
 		`\): the last that it said: I lead$`: {"alone"},
 	} {
 		w := &World{Name: "down", Folder: "testdata/leader", Program: ".", Recovery: 10 * time.Second}

@@ -1,4 +1,4 @@
-// Command leader says that it leads: after it has reached another node, or at once if its only argument is "alone".
+// Command leader says that it leads: after it has reached another node, or at once if its only argument is "alone". With "fails" it ends.
 package main
 
 import (
@@ -10,6 +10,9 @@ import (
 )
 
 func main() {
+	if os.Args[1] == "fails" {
+		log.Fatal("cannot lead")
+	}
 	if os.Args[1] != "alone" {
 		listener, err := net.Listen("tcp", ":7000")
 		if err != nil {
