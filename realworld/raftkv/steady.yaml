@@ -2,6 +2,8 @@
 program: .
 nodes: 3
 args: -id {name} -http :8080 -raft {name}:7000 -data /data -servers n1=n1:7000,n2=n2:7000,n3=n3:7000
+output:
+  - {match: "^panic: invalid page type", never: no database is corrupted}
 clients:
   port: 8080
   operations:
