@@ -96,7 +96,7 @@ func (d *disk) find() error {
 
 // makeFolder makes a folder that a loss of power leaves there.
 func makeFolder(path string) error {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+	if isFolder(path) {
 		return nil
 	}
 	parent := filepath.Dir(path)
@@ -105,7 +105,7 @@ func makeFolder(path string) error {
 			return err
 		}
 	}
-	if err := os.Mkdir(path, 0o777); err != nil {
+	if err := os.Mkdir(path, 0o777); err != nil && !isFolder(path) { // another process may just have made it
 		return err
 	}
 	folder, err := os.Open(parent)
@@ -114,6 +114,11 @@ func makeFolder(path string) error {
 	}
 	defer folder.Close()
 	return folder.Sync()
+}
+
+func isFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }
 
 // escape is the name of a node's file in its folder. A node's names may have slashes, but its disk has no folders.

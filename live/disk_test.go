@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -181,6 +182,18 @@ func TestManyFiles(t *testing.T) {
 		require.NoError(t, err)
 	}
 	assert.LessOrEqual(t, d.open, mostOpen)
+}
+
+// The processes of a cluster often start at once, and each makes the folder that they share.
+func TestNodesMakeTheirFolderAtOnce(t *testing.T) {
+	for range 50 {
+		shared := filepath.Join(t.TempDir(), "our", "new", "data")
+		var nodes sync.WaitGroup
+		for id := range 8 {
+			nodes.Go(func() { assert.NoError(t, makeFolder(filepath.Join(shared, fmt.Sprint(id)))) })
+		}
+		nodes.Wait()
+	}
 }
 
 func TestFoldersThatAreNoDisk(t *testing.T) {
