@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -286,7 +288,7 @@ func session(t *testing.T, doc, mine, scratch string) string {
 	c.Stdin = strings.NewReader(script)
 	var printed bytes.Buffer
 	c.Stdout, c.Stderr = &printed, &printed
-	_ = c.Run() // the last command may be meant to fail
+	require.True(t, endsInTime(t, c), "a command does not end; so far these have printed:\n%s", &printed)
 	results := strings.Split(progress.ReplaceAllString(printed.String(), ""), mark)[1:]
 
 	return replace(doc, func(b block) string {
@@ -301,6 +303,19 @@ func session(t *testing.T, doc, mine, scratch string) string {
 		}
 		return text
 	})
+}
+
+// endsInTime runs a shell, and kills it shortly before the time of the tests is up: their own timeout would not tell what has hung.
+func endsInTime(t *testing.T, shell *exec.Cmd) bool {
+	shell.WaitDelay = 5 * time.Second // for what it has left running
+	require.NoError(t, shell.Start())
+	left := time.Duration(math.MaxInt64)
+	if deadline, ok := t.Deadline(); ok {
+		left = time.Until(deadline) - 2*shell.WaitDelay
+	}
+	killer := time.AfterFunc(left, func() { _ = shell.Process.Kill() })
+	_ = shell.Wait() // the last command may be meant to fail
+	return killer.Stop()
 }
 
 // exchange is a command and what the document says it prints.
