@@ -23,7 +23,7 @@ var (
 	publishers = flag.Int("publishers", 2, "how many clients publish to each stream")
 	duration   = flag.Duration("time", 55*time.Second, "for which they publish")
 	pause      = flag.Duration("pause", 100*time.Millisecond, "time between two messages of a client")
-	patience   = flag.Duration("patience", 90*time.Second, "time that the servers have to agree after that")
+	patience   = flag.Duration("patience", 90*time.Second, "time that the servers have to agree after that, or after a Raft log has last shrunk")
 )
 
 func main() {

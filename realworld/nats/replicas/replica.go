@@ -1,10 +1,8 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"log"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -15,12 +13,20 @@ import (
 // agree waits until all servers have the same messages, with all that were acknowledged. A server may be behind for a while.
 func agree(servers []string, streams []stream) error {
 	client := connect(servers...)
+	logs := raftLogs{}
 	for deadline := time.Now().Add(*patience); ; time.Sleep(5 * time.Second) {
 		var err error
 		for i := 0; i < len(streams) && err == nil; i++ {
 			err = streams[i].compare(servers, client)
 		}
-		if err == nil || time.Now().After(deadline) {
+		if err == nil {
+			return nil
+		}
+		// A leader that was cut off drops what it could not commit one entry at a time, in seconds each. That ends, but may take minutes.
+		if logs.haveShrunk(servers) {
+			deadline = time.Now().Add(*patience)
+		}
+		if time.Now().After(deadline) {
 			return err
 		}
 		log.Print("not yet: ", err)
@@ -90,35 +96,4 @@ func read(client jetstream.JetStream, stream string, last int) ([]string, error)
 		texts[k] = string(message.Data)
 	}
 	return texts, nil
-}
-
-// lastOf returns the number of the last message of a stream that a server has.
-func lastOf(server, stream string) (int, error) {
-	client := http.Client{Timeout: 5 * time.Second}
-	answer, err := client.Get("http://" + server + ":8222/jsz?accounts=true&streams=true")
-	if err != nil {
-		return 0, err
-	}
-	defer answer.Body.Close()
-	var state struct {
-		Accounts []struct {
-			Streams []struct {
-				Name  string
-				State struct {
-					Last int `json:"last_seq"`
-				}
-			} `json:"stream_detail"`
-		} `json:"account_details"`
-	}
-	if err := json.NewDecoder(answer.Body).Decode(&state); err != nil {
-		return 0, err
-	}
-	for _, account := range state.Accounts {
-		for _, s := range account.Streams {
-			if s.Name == stream {
-				return s.State.Last, nil
-			}
-		}
-	}
-	return 0, fmt.Errorf("it has no such stream")
 }

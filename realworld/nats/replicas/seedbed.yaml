@@ -13,4 +13,4 @@ faults:
   calm: 15s
   time: 40s # some elections take ten seconds
   all_end: true # all servers must run for their streams to be compared
-recovery: 2m
+recovery: 30m # a server may drop 400 entries, in four seconds each
