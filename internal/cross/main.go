@@ -19,6 +19,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -81,9 +82,15 @@ func main() {
 	plans := flag.String("plans", "10000", "draw the plans of seeds 1 to `n`, by turns of all scenarios")
 	here := flag.Bool("here", false, "run each seed only twice, by one build")
 	sound := flag.Bool("sound", false, "fail if a run is not valid, too")
-	race := flag.Bool("race", true, "run under the race detector, too, which makes real programs slow")
+	var skip *regexp.Regexp
+	flag.Func("skip", "leave out the variants whose names match this `regexp`; plain always runs", func(text string) (err error) {
+		skip, err = regexp.Compile(text)
+		return err
+	})
 	flag.Parse()
-	chosen := slices.DeleteFunc(variants(), func(v variant) bool { return *here && !v.here || !*race && v.name == "-race" })
+	chosen := slices.DeleteFunc(variants(), func(v variant) bool {
+		return v.name != "plain" && (*here && !v.here || skip != nil && skip.MatchString(v.name))
+	})
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
 	dir, err := os.MkdirTemp("", "cross")
