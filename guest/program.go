@@ -28,7 +28,8 @@ type Program struct {
 }
 
 // Open reads a program that package guest/build has made. Compiling it to machine code can take half a minute; cache is a folder
-// that keeps the result for the next time, or empty for none.
+// that keeps the result for the next time, or empty for none. Damaged files in it are rebuilt. Only seedbed's own cache,
+// which world.Cache names, has a size limit.
 func Open(file, cache string) (*Program, error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -38,12 +39,22 @@ func Open(file, cache string) (*Program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is no program for guests: %w; seedbed build makes one", file, err)
 	}
+	var p *Program
+	if cache == "" {
+		p, err = compileImage(image, nil)
+	} else {
+		p, err = compileCached(image, cache)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s cannot be compiled: %w", file, err)
+	}
+	return p, nil
+}
+
+// compileImage compiles a program to machine code, or loads that from compiled, which may be nil.
+func compileImage(image *image, compiled wazero.CompilationCache) (_ *Program, err error) {
 	config := wazero.NewRuntimeConfig().WithDebugInfoEnabled(false) // with no limit of memory: a process has its own, and learns when that is reached
-	if cache != "" {
-		compiled, err := wazero.NewCompilationCacheWithDir(cache)
-		if err != nil {
-			return nil, fmt.Errorf("no folder for compiled programs: %w", err)
-		}
+	if compiled != nil {
 		config = config.WithCompilationCache(compiled)
 	}
 	ctx := context.Background()
@@ -53,7 +64,7 @@ func Open(file, cache string) (*Program, error) {
 	}
 	p.module, err = p.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), image.code)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s cannot be compiled: %w", file, err), p.Close())
+		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cache"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/studies"
 )
@@ -19,6 +20,7 @@ func main() {
 	cli.Program{
 		Scenarios: scenarios.Catalogue().All(), Studies: studies.Catalogue(), Open: open,
 		Commands: []cli.Command{
+			{Name: "cache", Short: cache.Summary, Run: cache.Run},
 			{Name: "campaign", Short: "Sweep seeds on many machines, for as long as you like.", Run: func(args []string, stdout, stderr io.Writer) (int, error) {
 				return campaign.Run(registry, args, stdout, stderr)
 			}},

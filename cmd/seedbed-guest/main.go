@@ -8,6 +8,7 @@ import (
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cache"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/studies"
 )
@@ -19,6 +20,7 @@ func main() {
 			{Name: "build", Short: "Compile a program of yours for simulated nodes.", Run: runBuild},
 			{Name: "try", Short: "Run a program of yours on one node, and say what works.", Run: runTry},
 			{Name: "test", Short: "Run the tests of packages of yours, once per seed.", Run: runTest},
+			{Name: "cache", Short: cache.Summary, Run: cache.Run},
 		},
 	}.Main()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cache"
 )
 
 // Real programs need a runtime for WebAssembly, and campaigns a server, which few users of models want to compile. So other programs have
@@ -26,6 +27,7 @@ var others = []cli.Command{
 	{Name: "build", Short: "Compile a program of yours for simulated nodes.", Run: guests.run},
 	{Name: "try", Short: "Run a program of yours on one node, and say what works.", Run: guests.run},
 	{Name: "test", Short: "Run the tests of packages of yours, once per seed.", Run: guests.run},
+	{Name: "cache", Short: cache.Summary, Run: cache.Run},
 	{Name: "campaign", Short: "Sweep seeds on many machines, for as long as you like.", Run: campaigns.run},
 	{Name: "worker", Short: "Run seeds for a campaign.", Run: campaigns.run},
 }

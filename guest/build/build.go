@@ -6,7 +6,6 @@ package build
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +19,7 @@ import (
 type Options struct {
 	Dir     string    // a folder of the program's module; "" is the working directory
 	Package string    // such as "./cmd/server", or an import path; "" is the package in Dir
-	Output  string    // the file to write; "" is one in the user's cache folder
+	Output  string    // the file to write; "" is one in the cache, to be read right away
 	Tags    string    // build tags, with commas between them
 	Tests   bool      // build the program that runs the package's tests, as "go test -c" does
 	Stderr  io.Writer // gets what the go command reports while it works, such as downloads; nil: nobody
@@ -44,30 +43,20 @@ func Build(ctx context.Context, o Options) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer p.cache.release()
 	return p.build(ctx, o.Output)
 }
 
-func (p *preparation) build(ctx context.Context, file string) (*Program, error) {
+func (p *preparation) build(ctx context.Context, file string) (_ *Program, err error) {
 	if file == "" {
-		key := sha256.Sum256(fmt.Appendf(nil, "%q", []string{p.goroot, p.manifest(), p.main.ImportPath, p.main.Dir, p.tags}))
-		file = filepath.Join(p.cache, "programs", fmt.Sprintf("%s-%x.wasm", filepath.Base(p.main.ImportPath), key[:8]))
+		key := fmt.Appendf(nil, "%q", []string{p.goroot, p.manifest(), p.main.ImportPath, p.main.Dir, p.tags})
+		compile := func(file string) error { return p.compile(ctx, file) }
+		file, err = p.cache.updateProgram(filepath.Base(p.main.ImportPath)+".wasm", key, compile)
+	} else if file, err = filepath.Abs(file); err == nil {
+		err = p.compile(ctx, file)
 	}
-	file, err := filepath.Abs(file)
 	if err != nil {
 		return nil, err
-	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return nil, err
-	}
-	// A reactor runs package initialisation and returns: that is where snapshots are taken. Stacks need the names of functions,
-	// so only the tables for debuggers are left out.
-	command, mode := "build", []string{"-buildvcs=false"}
-	if p.tests {
-		command, mode = "test", []string{"-c", "-vet=off"}
-	}
-	_, err = p.run(ctx, command, slices.Concat(p.flags, mode, []string{"-o", file, "-trimpath", "-buildmode=c-shared", "-ldflags=-w", p.path})...)
-	if err != nil {
-		return nil, p.explain(ctx, err)
 	}
 	assertions, err := p.findAssertions(file)
 	if err != nil {
@@ -77,6 +66,24 @@ func (p *preparation) build(ctx context.Context, file string) (*Program, error) 
 		File: file, Package: p.main.ImportPath, Module: p.main.modulePath(), Release: p.release, Took: time.Since(p.start),
 		Assertions: assertions,
 	}, nil
+}
+
+// compile runs the go command, which leaves the file alone if it is up to date.
+func (p *preparation) compile(ctx context.Context, file string) error {
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return err
+	}
+	// A reactor runs package initialisation and returns: that is where snapshots are taken. Stacks need the names of functions,
+	// so only the tables for debuggers are left out.
+	command, mode := "build", []string{"-buildvcs=false"}
+	if p.tests {
+		command, mode = "test", []string{"-c", "-vet=off"}
+	}
+	output := []string{"-o", file, "-trimpath", "-buildmode=c-shared", "-ldflags=-w", p.path}
+	if _, err := p.run(ctx, command, slices.Concat(p.flags, mode, output)...); err != nil {
+		return p.explain(ctx, err)
+	}
+	return nil
 }
 
 // preparation is all that the go command needs to compile one program.
@@ -91,7 +98,7 @@ type preparation struct {
 	path     string // of the package whose program, or whose tests, main is
 }
 
-func prepare(ctx context.Context, options Options) (*preparation, error) {
+func prepare(ctx context.Context, options Options) (_ *preparation, err error) {
 	start := time.Now()
 	if err := refuseFile(options); err != nil {
 		return nil, err
@@ -100,6 +107,7 @@ func prepare(ctx context.Context, options Options) (*preparation, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer t.cache.releaseOnError(&err)
 	p := &preparation{toolchain: t, start: start, tags: options.Tags, tests: options.Tests}
 	if options.Tags != "" {
 		p.flags = []string{"-tags=" + options.Tags}
@@ -118,7 +126,7 @@ func prepare(ctx context.Context, options Options) (*preparation, error) {
 	if p.tests {
 		added = append(added, "_testing")
 	}
-	o := &overlay{cache: filepath.Join(t.cache, "files"), replace: map[string]string{}}
+	o := &overlay{cache: t.cache, replace: map[string]string{}}
 	if err := t.addToLibrary(o, added); err != nil {
 		return nil, err
 	}

@@ -46,6 +46,7 @@ func Inspect(ctx context.Context, o Options) (Obstacles, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer p.cache.release()
 	program, err := p.build(ctx, o.Output)
 	var found Obstacles
 	if errors.As(err, &found) {

@@ -20,6 +20,7 @@ func Packages(ctx context.Context, o Options, patterns []string) ([]Package, err
 	if err != nil {
 		return nil, err
 	}
+	defer t.cache.release()
 	var flags []string
 	if o.Tags != "" {
 		flags = []string{"-tags=" + o.Tags}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/seedbed-sim/seedbed/internal/cache"
 )
 
 // toolchain is the go command as the program's module selects it.
@@ -28,20 +29,19 @@ type toolchain struct {
 	gomod    string
 	gowork   string // "" without a workspace
 
-	cache string   // where the files of this package go
-	env   []string // what the go command gets beside the user's variables
+	cache *pinnedCache // must be released
+	env   []string     // what the go command gets beside the user's variables
 }
 
-func findToolchain(ctx context.Context, o Options) (*toolchain, error) {
+func findToolchain(ctx context.Context, o Options) (_ *toolchain, err error) {
 	t := &toolchain{dir: cmp.Or(o.Dir, "."), stderr: o.Stderr}
 	if info, err := os.Stat(t.dir); err != nil || !info.IsDir() {
 		return nil, fmt.Errorf("%s is no folder", t.dir)
 	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
+	if t.cache, err = openCache(); err != nil {
 		return nil, err
 	}
-	t.cache = filepath.Join(cache, "seedbed", "build")
+	defer t.cache.releaseOnError(&err)
 	out, err := t.run(ctx, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOMOD", "GOWORK", "GOFLAGS")
 	if err != nil {
 		return nil, err
@@ -81,12 +81,12 @@ func (t *toolchain) isDownloaded(dir string) bool {
 
 // linkRelease gives a release that is itself in the module cache another name.
 func (t *toolchain) linkRelease() error {
-	key := sha256.Sum256([]byte(t.goroot))
-	link := filepath.Join(t.cache, "releases", fmt.Sprintf("%s-%x", t.release, key[:8]))
-	if err := os.MkdirAll(filepath.Dir(link), 0o755); err != nil {
+	entry, err := t.cache.acquire(cache.Toolchains, []byte(t.goroot))
+	if err != nil {
 		return err
 	}
-	if err := os.Symlink(t.goroot, link); err != nil && !errors.Is(err, os.ErrExist) {
+	link, err := entry.Link(t.release, t.goroot)
+	if err != nil {
 		return err
 	}
 	t.goroot = link

@@ -2,13 +2,14 @@ package build
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/seedbed-sim/seedbed/internal/cache"
 )
 
 // copyWorkspace has the go command use a copy of go.work that means the same. It writes a go.work.sum beside the file that it uses,
@@ -49,15 +50,15 @@ func (t *toolchain) copyWorkspace(ctx context.Context) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	key := sha256.Sum256(fmt.Appendf(nil, "%q %q", text, sums))
-	dir := filepath.Join(t.cache, "workspaces", fmt.Sprintf("%x", key[:10]))
-	t.gowork = filepath.Join(dir, "go.work")
-	t.env = append(t.env, "GOWORK="+t.gowork)
-	if exists(t.gowork) {
-		return nil
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	entry, err := t.cache.acquire(cache.Workspaces, fmt.Appendf(nil, "%q %q", text, sums))
+	if err != nil {
 		return err
 	}
-	return errors.Join(os.WriteFile(t.gowork+".sum", sums, 0o644), os.WriteFile(t.gowork, text, 0o644))
+	// Sums that the go command added last time are dropped: they cannot be told from damage, and it adds them again.
+	if _, err := entry.Put("go.work.sum", sums); err != nil {
+		return err
+	}
+	t.gowork, err = entry.Put("go.work", text)
+	t.env = append(t.env, "GOWORK="+t.gowork)
+	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cache"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -95,13 +96,7 @@ func (w *World) open(ctx context.Context, program string, progress io.Writer) (*
 func programName(program string) string { return strings.TrimSuffix(filepath.Base(program), ".wasm") }
 
 // Cache is the folder that keeps programs compiled for this machine's processor.
-func Cache() string {
-	folder, err := os.UserCacheDir()
-	if err != nil {
-		folder = os.TempDir()
-	}
-	return filepath.Join(folder, "seedbed", "machine")
-}
+func Cache() string { return cache.Cache{Dir: cache.Dir()}.Path(cache.MachineCode) }
 
 // options are what each node's program sees.
 func (w *World) options() ([]guest.Options, error) {

@@ -60,10 +60,10 @@ var rules = []rule{
 	{pkg: "guest/udp", ours: "guest/wasi sim", linted: true},
 	{pkg: "guest/files", ours: "guest/wasi sim clock", linted: true},
 	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"}, // which only its tests import
-	{pkg: "guest", ours: "clock disksim guest/files guest/tcp guest/udp guest/wasi guest/wasm internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest", ours: "clock disksim guest/files guest/tcp guest/udp guest/wasi guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
-	{pkg: "guest/world", ours: "checkers guest guest/build guest/maelstrom guest/tcp harness nemesis sim clock", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build"}, // runs the go command, and knows no world
+	{pkg: "guest/world", ours: "checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache nemesis sim clock", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/build", ours: "internal/cache"},                 // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
@@ -76,13 +76,13 @@ var rules = []rule{
 		others: "pgregory.net/rapid"},
 	{pkg: "cli", ours: "studies harness report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
-	{pkg: "cmd/seedbed", ours: "cli harness scenarios studies"}, // and no guest: it becomes the next
-	{pkg: "cmd/seedbed-guest", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/seeds", others: "github.com/spf13/pflag golang.org/x/sys"},
+	{pkg: "cmd/seedbed", ours: "cli harness internal/cache scenarios studies"}, // and no guest: it becomes the next
+	{pkg: "cmd/seedbed-guest", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/seeds", others: "github.com/spf13/pflag golang.org/x/sys"},
 
 	// Campaigns, which link a server and databases, apart from all others.
 	{pkg: "campaign", ours: "harness checkers trace internal/results internal/seeds",
 		others: "github.com/nats-io github.com/jackc/pgx github.com/ncruces/go-sqlite3 github.com/VictoriaMetrics/metrics github.com/klauspost/compress github.com/spf13/pflag"},
-	{pkg: "cmd/seedbed-campaign", ours: "campaign cli scenarios studies harness guest/world"},
+	{pkg: "cmd/seedbed-campaign", ours: "campaign cli scenarios studies harness guest/world internal/cache"},
 
 	// Suites that any implementation of a port is tested with, and odd values.
 	{pkg: "internal/layout/odd", others: suites},
@@ -93,6 +93,7 @@ var rules = []rule{
 
 	{pkg: "internal/charset", linted: true},
 	{pkg: "internal/seeds"},
+	{pkg: "internal/cache", others: "github.com/spf13/pflag"},
 	{pkg: "internal/results", ours: "harness internal/seeds"},
 	{pkg: "internal/lint", others: "golang.org/x/tools"},
 	{pkg: "internal/measured", ours: "harness/measure internal/race", others: suites + " github.com/spf13/pflag"},
