@@ -25,7 +25,8 @@ type Property struct {
 	Quantifier Quantifier
 	Name       string
 
-	// Held counts the checks that held (Always), or the moments it did (Sometimes, Eventually).
+	// Held counts the non-trivial cases in which the property held (Always), or the moments it did (Sometimes, Eventually).
+	// A case is non-trivial if it could have violated the property: a check of an empty list is none. See HoldFor.
 	Held uint64
 
 	verdict Verdict // of this run; of a Sometimes: Valid once it held
@@ -39,8 +40,15 @@ type Property struct {
 func (p *Property) String() string { return p.Quantifier.String() + " " + strconv.Quote(p.Name) }
 
 // Hold records that the property holds at this moment.
-func (p *Property) Hold() {
-	p.Held++
+func (p *Property) Hold() { p.HoldFor(1) }
+
+// HoldFor records that the property holds for this many cases, such as the elements of a list that a check went through.
+// Zero cases record nothing, so a check of empty input is no evidence.
+func (p *Property) HoldFor(cases int) {
+	if cases <= 0 {
+		return
+	}
+	p.Held += uint64(cases)
 	if p.verdict == Unknown {
 		p.verdict, p.detail = Valid, ""
 	}
@@ -191,7 +199,7 @@ func (s *Set) report(r Result) {
 type Tally struct {
 	Quantifier Quantifier
 	Name       string
-	Held       uint64 // checks or moments that held, over all runs
+	Held       uint64 // cases or moments that held, over all runs
 	Runs       int    // runs in which it held at all
 	Violated   int    // runs that violated it
 	Undecided  int    // runs that could not tell: nothing was checked, or a budget ran out; zero for a Sometimes

@@ -70,6 +70,20 @@ func TestSet(t *testing.T) {
 	require.Equal(t, `always "logs agree": anew`, told[1])
 }
 
+func TestZeroCasesAreNoEvidence(t *testing.T) {
+	s := NewSet(nil)
+	p := s.Always("every archived record is restored")
+	p.HoldFor(0)
+	require.Equal(t, Unknown, s.Result().Verdict)
+	var w Sweep
+	w.Add(s)
+	require.Equal(t, []string{p.String()}, w.Missing(1))
+
+	p.HoldFor(3)
+	require.Equal(t, Valid, s.Result().Verdict)
+	require.EqualValues(t, 3, p.Held)
+}
+
 func TestSetAdd(t *testing.T) {
 	s := NewSet(nil)
 	s.Always("x").Hold()

@@ -92,7 +92,9 @@ func (v *Votes) keeps(id sim.NodeID, earlier, later ballot) bool {
 	case later.term < earlier.term:
 		v.keep.Violatef("%v goes back from term %d to term %d", id, earlier.term, later.term)
 	case later.term > earlier.term || earlier.vote == sim.Nobody || later.vote == earlier.vote:
-		v.keep.Hold()
+		if earlier.term > 0 {
+			v.keep.Hold()
+		}
 		return true
 	case later.vote == sim.Nobody:
 		v.keep.Violatef("%v does not know any more that it has voted for %v in term %d", id, earlier.vote, later.term)
@@ -147,8 +149,9 @@ func (v *Votes) Restart(id sim.NodeID, term, last uint64) {
 	case last < m.last && v.latest <= m.lastTerm:
 		v.outlast.Violatef("%v comes back with a log that ends at %d, and has had entries up to %d; nobody can have replaced them", id, last, m.last)
 		return
+	case said > 0: // at its first boot a member has nothing to lose
+		v.outlast.Hold()
 	}
-	v.outlast.Hold()
 	if term > m.saved.term {
 		m.saved = ballot{term: term}
 	}
