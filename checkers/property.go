@@ -31,6 +31,7 @@ type Property struct {
 
 	verdict Verdict // of this run; of a Sometimes: Valid once it held
 	awaited bool    // an Eventually has a deadline that is still to come, or came
+	waived  bool    // see Waive
 	detail  string  // why verdict is Invalid
 	result  *Result // of a finished check added with Set.Add; nil otherwise
 	set     *Set
@@ -63,6 +64,11 @@ func (p *Property) Check(ok bool, why func() string) {
 	}
 	p.violate(why())
 }
+
+// Waive declares that this run has no way to produce a case, as for a property about crashes in a plan without any. The
+// property is still checked, but a sweep lists it only for runs in which it has a case or is violated. Waive is for
+// properties that a shared checker registers; a scenario simply does not register one of its own.
+func (p *Property) Waive() { p.waived = true }
 
 // Violatef records a violation.
 func (p *Property) Violatef(format string, args ...any) { p.violate(fmt.Sprintf(format, args...)) }
@@ -218,6 +224,9 @@ type Sweep struct {
 func (w *Sweep) Add(s *Set) {
 	w.runs++
 	for _, p := range s.properties {
+		if p.waived && p.verdict == Unknown {
+			continue
+		}
 		t := w.tally(p.Quantifier, p.Name)
 		t.Held += p.Held
 		if p.Held > 0 {

@@ -84,6 +84,19 @@ func TestZeroCasesAreNoEvidence(t *testing.T) {
 	require.EqualValues(t, 3, p.Held)
 }
 
+func TestWaivedPropertiesAreListedOnlyWithEvidence(t *testing.T) {
+	s := NewSet(nil)
+	for _, name := range []string{"idle", "held", "violated"} {
+		s.Always(name).Waive()
+	}
+	s.Always("held").Hold()
+	s.Always("violated").Violatef("no")
+	var w Sweep
+	w.Add(s)
+	require.Equal(t, []Tally{{Name: "held", Held: 1, Runs: 1}, {Name: "violated", Violated: 1}}, w.Tallies())
+	require.Equal(t, Invalid, s.Result().Verdict)
+}
+
 func TestSetAdd(t *testing.T) {
 	s := NewSet(nil)
 	s.Always("x").Hold()

@@ -110,6 +110,7 @@ func TestVotes(t *testing.T) {
 			restart n1 5 1`, verdict: Valid},
 		{name: "a damaged disk", facts: `
 			vote n1 5 n2
+			sees n1 5 n2
 			append n1 1 5
 			forget n1
 			restart n1 0 0

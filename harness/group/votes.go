@@ -1,14 +1,20 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/models/replicated"
+	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // watchVotes checks what members owe each other by their votes: see replicated.Voting.
 func (g *Group) watchVotes() {
 	votes := checkers.NewVotes(g.run.Checks, g.run.Plan.Nodes)
+	if !slices.ContainsFunc(g.run.Plan.Faults, reboots) {
+		g.run.Checks.Always("terms and entries outlast crashes").Waive()
+	}
 	grows := g.run.Checks.Always("what a member knows to be committed only grows")
 	committed := make([]uint64, g.run.Plan.Nodes+1)            // in this incarnation
 	members := make([]*replicated.Members, g.run.Plan.Nodes+1) // as each has stated last; nil: it does not
@@ -52,6 +58,11 @@ func (g *Group) watchVotes() {
 			g.seesVote(s.Node, votes)
 		}
 	})
+}
+
+func reboots(e nemesis.Event) bool {
+	_, ok := e.Fault.(nemesis.Crash)
+	return ok && e.Until != nemesis.Forever
 }
 
 // seesVote looks at the vote in a member's memory. One that its disk has stopped may have none.
