@@ -142,7 +142,7 @@ func (d *differ) leaveOut(numbers *option[seeds.Ranges]) error {
 			p.Faults = append(p.Faults, e)
 			continue
 		}
-		d.missing = append(d.missing, newFault(i, e))
+		d.missing = append(d.missing, d.newFault(i, e))
 		last++
 	}
 	if uint64(last) != numbers.value.Len() {
@@ -266,10 +266,10 @@ func (d *differ) each(asJSON bool) error {
 			continue
 		}
 		p := without(plan, i)
-		one := leftOutJSON{Fault: newFault(i, e)}
+		one := leftOutJSON{Fault: d.newFault(i, e)}
 		if err := d.scenario.Check(p); err != nil {
 			one.Why = err.Error()
-			t.add(strconv.Itoa(one.Number), e.When(), e.String(), "", "cannot be left out: "+one.Why)
+			t.add(strconv.Itoa(one.Number), e.When(), d.scenario.Rename(d.plan, e.String()), "", "cannot be left out: "+one.Why)
 		} else {
 			if err := d.record(1, "without", p); err != nil {
 				return err
@@ -291,7 +291,7 @@ func (d *differ) each(asJSON bool) error {
 			case h.Property != "":
 				verdict = "violates the same"
 			}
-			t.add(strconv.Itoa(one.Number), e.When(), e.String(), differs, verdict)
+			t.add(strconv.Itoa(one.Number), e.When(), d.scenario.Rename(d.plan, e.String()), differs, verdict)
 		}
 		all.Without = append(all.Without, one)
 	}
@@ -324,8 +324,8 @@ func runLine(h *trace.Header) string {
 }
 
 // newFault is a fault of a plan, with its times.
-func newFault(i int, e nemesis.Event) report.Fault {
-	return report.Fault{Number: i + 1, Text: e.When() + "  " + e.String()}
+func (d *differ) newFault(i int, e nemesis.Event) report.Fault {
+	return report.Fault{Number: i + 1, Text: e.When() + "  " + d.scenario.Rename(d.plan, e.String())}
 }
 
 func faultText(f report.Fault) string { return fmt.Sprintf("%d  %s", f.Number, f.Text) }

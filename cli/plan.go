@@ -34,7 +34,7 @@ JSON form is what "{me} run --plan" reads; edit it at will. It outlives the buil
 		}
 		p := s.Plan(seed.value)
 		if !asJSON.value {
-			_, err = fmt.Fprint(a.stdout, p)
+			_, err = fmt.Fprint(a.stdout, s.Rename(p, p.String()))
 			return err
 		}
 		p.Build = harness.ThisBuild()

@@ -164,7 +164,7 @@ func (s *shrinker) print() error {
 	if s.interrupted {
 		fmt.Fprintln(s.stdout, "  interrupted: this is what there is until then")
 	}
-	fmt.Fprintf(s.stdout, "  kept  %s\n\n%s\n", s.out, plan)
+	fmt.Fprintf(s.stdout, "  kept  %s\n\n%s\n", s.out, s.scenario.Rename(*plan, plan.String()))
 	return s.small.Failure.Write(s.stdout, s.again())
 }
 

@@ -21,6 +21,8 @@ type Failure struct {
 	First, Again Result
 	Divergence   *Divergence // nil if both runs, and a third, were the same
 	Trace        []byte      // of the second run: a trace file
+
+	names map[sim.NodeID]string // see Scenario.Names
 }
 
 // Divergence says where runs of one plan came apart: a determinism failure, which makes all else they say worthless.
@@ -42,7 +44,7 @@ func (d *Divergence) String() string {
 
 // Confirm runs a failed run's plan again, twice, and tells whether they were the same run.
 func (s *Scenario) Confirm(first *Result) (*Failure, error) {
-	f := &Failure{First: *first}
+	f := &Failure{First: *first, names: s.ownNames(first.Plan)}
 	o := Options{MaxSteps: first.maxSteps}
 	if first.Stopped {
 		o.UntilStep = first.Steps
@@ -87,7 +89,7 @@ func (s *Scenario) record(p nemesis.Plan, o Options, w io.Writer, h *hashing) (*
 		return nil, err
 	}
 	rec, err := trace.NewRecorder(w, trace.Header{
-		Seed: p.Seed, Scenario: s.Name, Plan: plan, Names: names(p), Words: s.Words, Build: trace.ThisBuild(),
+		Seed: p.Seed, Scenario: s.Name, Plan: plan, Names: s.nodeNames(p), Words: s.Words, Build: trace.ThisBuild(),
 	})
 	if err != nil {
 		return nil, err
@@ -258,7 +260,8 @@ func (f *Failure) Write(w io.Writer, again string) error {
 		}
 	}
 	if faults := f.faults(); faults != "" {
-		fmt.Fprintf(w, "  faults so far: %s\n", faults)
+		h := trace.Header{Names: f.names}
+		fmt.Fprintf(w, "  faults so far: %s\n", h.Renamed(faults))
 	}
 	_, err := fmt.Fprintf(w, "  again: %s\n", again)
 	return err

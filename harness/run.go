@@ -239,8 +239,12 @@ func (r *Run) SetRole(role string, id sim.NodeID) {
 	r.roles.Set(role, id)
 }
 
-// Name is what traces call a node: c1, c2, … for the plan's clients, and n1, n2, … for all others.
+// Name is what traces call a node: c1, c2, … for the plan's clients, and n1, n2, … for all others that are not in
+// Scenario.Names.
 func (r *Run) Name(id sim.NodeID) string {
+	if name, ok := r.Scenario.ownNames(r.Plan)[id]; ok {
+		return name
+	}
 	if i := int(id) - r.Plan.Nodes; i > 0 && i <= r.Plan.Clients {
 		return fmt.Sprintf("c%d", i)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -57,6 +58,10 @@ type Scenario struct {
 	// none for clients that only write (payments, documents, rumors): what came of that is in facts; for stores that agree
 	// in the end, since no model lets reads be stale; and for logs that compact, trim or drop what they have.
 	Form func(input, output any) (any, any)
+
+	// Names returns what output calls nodes that have names of their own, such as n0, n1, … in Maelstrom's protocol. Plan
+	// files still refer to them by number. Checks that mention such a node must use Run.Name. Nil: they are n1, n2, ….
+	Names func(p nemesis.Plan) map[sim.NodeID]string
 
 	// Words are how readers of a recording say what happens.
 	Words *trace.Words

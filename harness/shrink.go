@@ -124,6 +124,8 @@ func (t *trials) trial(p nemesis.Plan) *trial {
 		one = &trial{plan: p}
 		if t.bounded && t.scenario.Space.Beyond(p) != nil { // it might fail, but not by a bug
 			one.result, one.counted = &Result{}, true
+		} else if fits := t.scenario.Fits; fits != nil && fits(p) != nil { // "run --plan" would refuse it
+			one.result = &Result{}
 		}
 		t.known[string(key)] = one
 	}

@@ -425,6 +425,11 @@ func brief(text string, most int) string {
 // have no names of clients.
 func (s *story) reason() (headline, proof string) {
 	text := numbered.ReplaceAllStringFunc(s.header.Detail, func(node string) string {
+		for _, name := range s.header.Names {
+			if name == node { // it is a name already, such as n1 in Maelstrom's protocol
+				return node
+			}
+		}
 		id, _ := strconv.Atoi(node[1:])
 		return s.name(sim.NodeID(id))
 	})

@@ -129,7 +129,7 @@ func shrink(t *testing.T, s *harness.Scenario, first *harness.Result, what choic
 	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "shrunk in %d runs: %d→%d faults, %d→%d operations\n%s", small.Runs, len(first.Plan.Faults),
-		len(plan.Faults), len(first.Plan.Ops), len(plan.Ops), plan)
+		len(plan.Faults), len(first.Plan.Ops), len(plan.Ops), s.Rename(*plan, plan.String()))
 	if err := small.Failure.Write(&b, again.again(t, small.Failure)); err != nil {
 		t.Error(err)
 		return

@@ -16,6 +16,21 @@ func (h *Header) Renamed(text string) string {
 	return renamed(text, h.Name, nil)
 }
 
+// unambiguousNames returns Name for text that nodes wrote. If one node is called n1 and another has the number 1, as in
+// Maelstrom's protocol, such text means the name, so that n1 must stay as it is.
+func (h *Header) unambiguousNames() func(sim.NodeID) string {
+	taken := make(map[string]bool, len(h.Names))
+	for _, name := range h.Names {
+		taken[name] = true
+	}
+	return func(id sim.NodeID) string {
+		if word := id.String(); taken[word] {
+			return word
+		}
+		return h.Name(id)
+	}
+}
+
 // Caller is a message that asks for a client's operation, and has a name of its own for it, such as a session and a number in it. That
 // begins with the client's node, as in "n6:a350c4e0/15", and ends at a space, a comma or a bracket. Recordings call the operation #12 in
 // this message and in all later texts, as they do where it begins and ends.

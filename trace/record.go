@@ -49,6 +49,7 @@ func NewRecorder(w io.Writer, h Header) (*Recorder, error) {
 	}
 	r := &Recorder{w: t, batch: new(batch), made: 1, spare: make(chan *batch, batches)}
 	r.diff.printer = newPrinter(h.Name)
+	r.diff.inText = h.unambiguousNames()
 	r.diff.change = func(path, before, after []byte) { r.batch.change(r.n, r.id, path, before, after) }
 	return r, nil
 }
@@ -87,6 +88,11 @@ func (r *Recorder) empty() *batch {
 }
 
 func (r *Recorder) payload(s *sim.Step) *phrase {
+	if s.Kind == sim.KindFault { // a fault knows nodes by number only
+		inText := r.diff.inText
+		r.diff.inText = r.diff.name
+		defer func() { r.diff.inText = inText }()
+	}
 	op, ok := s.Payload.(*sim.Op)
 	if !ok || op == nil {
 		return r.diff.value(s.Payload, s.Content)

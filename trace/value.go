@@ -16,14 +16,15 @@ import (
 type printer struct {
 	looker
 	name    func(sim.NodeID) string
-	calls   map[string]int // operations, by what their clients call them: see Caller
+	inText  func(sim.NodeID) string // name, for the n1, n2, … in what String and Error methods return
+	calls   map[string]int          // operations, by what their clients call them: see Caller
 	buf     []byte
 	end     int      // of what the value at hand may fill of buf
 	phrases []phrase // not used yet
 }
 
 func newPrinter(name func(sim.NodeID) string) printer {
-	return printer{looker: looker{shapes: newShapes()}, name: name}
+	return printer{looker: looker{shapes: newShapes()}, name: name, inText: name}
 }
 
 // value renders any value. Equal values of a type are rendered once, as long as they are remembered. Content is
@@ -385,10 +386,10 @@ func (p *printer) ask(s *shape, addr unsafe.Pointer) {
 	}()
 	switch v := reflect.NewAt(s.typ, addr).Interface().(type) {
 	case error:
-		p.clean(renamed(v.Error(), p.name, p.calls))
+		p.clean(renamed(v.Error(), p.inText, p.calls))
 	case fmt.Stringer:
 		p.called(v)
-		p.clean(renamed(v.String(), p.name, p.calls))
+		p.clean(renamed(v.String(), p.inText, p.calls))
 	}
 }
 

@@ -1,0 +1,30 @@
+package harness
+
+import (
+	"maps"
+
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/trace"
+)
+
+// ownNames returns the scenario's Names for a plan, or nil.
+func (s *Scenario) ownNames(p nemesis.Plan) map[sim.NodeID]string {
+	if s.Names == nil {
+		return nil
+	}
+	return s.Names(p)
+}
+
+// nodeNames returns the names of all nodes that are not called n1, n2, …: the clients, and those in s.Names.
+func (s *Scenario) nodeNames(p nemesis.Plan) map[sim.NodeID]string {
+	all := names(p)
+	maps.Copy(all, s.ownNames(p))
+	return all
+}
+
+// Rename applies the scenario's Names to the text of a plan or of its faults, which know nodes by number only.
+func (s *Scenario) Rename(p nemesis.Plan, text string) string {
+	h := trace.Header{Names: s.ownNames(p)}
+	return h.Renamed(text)
+}
