@@ -14,11 +14,14 @@ import (
 type client struct {
 	cluster *Cluster
 	p       *sim.Proc
+	number  int // from 1
 	name    string
 	node    string
 	asked   int64  // requests, so far
 	told    string // by the node's latest answer that was no good one
 	served  bool   // since all faults are over
+	goal    string // of the probe that it is running
+	values  int    // that newValue has returned
 
 	offsets map[string]int64 // of logs: where to read on
 }
@@ -63,33 +66,37 @@ const (
 func (c *Cluster) addClients() {
 	c.clients = make([]*client, c.run.Plan.Clients)
 	for i := range c.clients {
-		c.clients[i] = &client{cluster: c, name: fmt.Sprintf("c%d", i+1), node: c.nodes[i%len(c.nodes)], told: "nothing", offsets: map[string]int64{}}
+		c.clients[i] = &client{
+			cluster: c, number: i + 1, name: fmt.Sprintf("c%d", i+1), node: c.nodes[i%len(c.nodes)],
+			told: "nothing", offsets: map[string]int64{},
+		}
 		c.ids[c.clients[i].name] = sim.NodeID(len(c.nodes) + i + 1)
 	}
 	c.run.AddClients(func(number int, ops []nemesis.Op) sim.Node {
 		return sim.Spawn(func(p *sim.Proc) {
 			client := c.clients[number-1]
 			client.p = p
+			client.awaitSetup()
 			for _, op := range c.run.Due(p, ops) {
 				client.do(op, false)
 			}
-			client.finish(number)
+			client.finish()
 		})
 	})
 }
 
-// finish does the last operations, each until it succeeds.
-func (c *client) finish(number int) {
+// finish waits until the faults are over, runs the probes, and does the last operations, each until it succeeds.
+func (c *client) finish() {
 	w := c.cluster.workload
-	end := c.cluster.run.Plan.Duration
+	c.p.Sleep(c.cluster.run.Plan.Duration - c.p.Elapsed())
+	c.runProbes()
 	if w.eventual {
-		end += recovery
+		c.awaitConvergence()
 	}
-	c.p.Sleep(end - c.p.Elapsed())
 	for _, op := range w.last {
-		for try := 1; ; try++ {
+		for {
 			if op.Value != "" {
-				op.Value = fmt.Sprintf("v%d", 1_000_000*number+try) // which no other operation has
+				op.Value = c.newValue()
 			}
 			if c.do(op, true) {
 				break
@@ -103,7 +110,7 @@ func (c *client) finish(number int) {
 // do does one operation, and reports whether it succeeded.
 func (c *client) do(op nemesis.Op, final bool) bool {
 	w := c.cluster.workload
-	if w == kafka {
+	if w.name == "kafka" {
 		return c.useLogs(op)
 	}
 	k := &w.kinds[slices.IndexFunc(w.kinds, func(k kind) bool { return k.Kind == op.Kind })]
@@ -113,6 +120,9 @@ func (c *client) do(op nemesis.Op, final bool) bool {
 		call.Key = string(encode(number(op.Key)))
 	}
 	_, ok := c.call(call, k, a.fields)
+	if ok && op.Kind == "txn" && writes(op.Arg) {
+		c.cluster.succeeded[writingTxn] = true
+	}
 	return ok
 }
 
@@ -120,14 +130,18 @@ func (c *client) do(op nemesis.Op, final bool) bool {
 func (c *client) call(call Call, k *kind, fields map[string]any) (answer string, ok bool) {
 	o := c.p.Op(call)
 	body, h := c.request(call.F, fields)
+	if !call.Final {
+		c.cluster.lastReturn = time.Duration(c.cluster.run.World.Now())
+	}
 	switch {
 	case body == nil:
 		o.Info()
 	case h.Type == call.F+"_ok":
-		value := body[k.answer]
-		if k.answer != "" && value == nil {
-			c.mistaken(call.F, "without "+k.answer, body)
+		if wrong := k.checkAnswer(body); wrong != "" {
+			c.mistaken(call.F, wrong, body)
 		}
+		value := body[k.answer]
+		c.cluster.succeeded[call.F] = true
 		o.OK(Reply{Value: string(value)})
 		return string(value), true
 	case h.Type != "error":
@@ -144,14 +158,16 @@ func (c *client) call(call Call, k *kind, fields map[string]any) (answer string,
 	return "", false
 }
 
-func (c *client) mistaken(asked, how string, body map[string]json.RawMessage) {
+func (c *client) mistaken(asked, how string, body object) {
 	c.p.Emit(Mistake{fmt.Sprintf("%s answers %s with a message %s: %s", c.node, asked, how, excerpt(string(encode(body))))})
 }
 
 // request sends one, and returns the answer; nil if none came in time.
-func (c *client) request(kind string, fields map[string]any) (map[string]json.RawMessage, header) {
+func (c *client) request(kind string, fields map[string]any) (object, header) {
 	c.asked++
 	c.p.Send(c.cluster.ids[c.node], &Message{From: c.name, To: c.node, Body: request(kind, c.asked, fields)})
+	told := "nothing"
+	defer func() { c.told = told }()
 	for until := c.p.Elapsed() + patience; c.p.Elapsed() < until; {
 		mail, came := c.p.Recv(until - c.p.Elapsed())
 		m, ok := mail.Msg.(*Message)
@@ -159,14 +175,16 @@ func (c *client) request(kind string, fields map[string]any) (map[string]json.Ra
 			continue
 		}
 		var h header
-		var body map[string]json.RawMessage
-		if json.Unmarshal([]byte(m.Body), &h) != nil || json.Unmarshal([]byte(m.Body), &body) != nil || *h.InReplyTo != c.asked {
-			continue // it answers what the client has given up
+		var body object
+		switch {
+		case json.Unmarshal([]byte(m.Body), &h) != nil || json.Unmarshal([]byte(m.Body), &body) != nil:
+		case h.InReplyTo == nil:
+			told = excerpt(m.Body) + ", which is no answer without in_reply_to"
+		case *h.InReplyTo == c.asked: // else it answers what the client has given up
+			told = excerpt(m.Body)
+			return body, h
 		}
-		c.told = excerpt(m.Body)
-		return body, h
 	}
-	c.told = "nothing"
 	return nil, header{}
 }
 
@@ -176,20 +194,23 @@ func (c *Cluster) served() (progress uint64, done bool) {
 			progress++
 		}
 	}
-	return progress, progress == uint64(len(c.clients))
+	return progress + uint64(len(c.succeeded)), progress == uint64(len(c.clients))
 }
 
 // waiting says who is not served, and why.
 func (c *Cluster) waiting() string {
 	for _, one := range c.consoles {
 		if one != nil && !one.ready() {
-			kind := one.greetings()[one.greeted].kind
+			kind := c.greetings()[one.greeted]
 			return fmt.Sprintf(`%s has not answered %s: it should print {"src": %q, "dest": %q, "body": {"type": "%s_ok", "in_reply_to": %d}}`,
 				one.name, kind, one.name, greeter, kind, one.greeted+1)
 		}
 	}
 	for _, one := range c.clients {
-		if !one.served {
+		switch {
+		case one.goal != "":
+			return fmt.Sprintf("no %s has succeeded on any node, even without faults: %s told %s %s", one.goal, one.node, one.name, one.told)
+		case !one.served:
 			return fmt.Sprintf("%s asks in vain: %s told it %s", one.name, one.node, one.told)
 		}
 	}

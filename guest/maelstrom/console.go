@@ -3,9 +3,11 @@ package maelstrom
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
+	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -14,13 +16,14 @@ import (
 // greeter is who initialises nodes. It is no client of the plan: those are c1, c2 and so on.
 const greeter = "c0"
 
-// console carries the messages of one node. First it initialises the node. Until that is done only replies reach the node, which it may
-// need for its answer; all else waits.
+// console carries the messages of one node. First it greets the node with init and, in some workloads, topology. Clients'
+// requests wait until the node has answered these. Other messages do not, since the node may need them for its answers.
 type console struct {
 	cluster *Cluster
 	name    string
 	input   io.Writer // nil: the program has not begun
-	greeted int       // greetings that the node has answered
+	sent    int       // greetings that the node has been sent
+	greeted int       // greetings that it has answered
 	early   []*Message
 }
 
@@ -32,40 +35,50 @@ func (c *Cluster) Console(node int) func() guest.Console {
 	}
 }
 
+// greetings are the types of the requests that a node gets before all others.
+func (c *Cluster) greetings() []string {
+	if c.workload.topology {
+		return []string{"init", "topology"}
+	}
+	return []string{"init"}
+}
+
+// greeting returns the request for the i-th of the greetings.
+func (c *Cluster) greeting(node string, i int) *Message {
+	fields := map[string]any{"node_id": node, "node_ids": c.nodes}
+	if i > 0 {
+		fields = map[string]any{"topology": grid(c.nodes)}
+	}
+	return &Message{From: greeter, To: node, Body: request(c.greetings()[i], int64(i+1), fields), greeting: true}
+}
+
 // Start implements guest.Console.
 func (c *console) Start(_ sim.Env, input io.Writer) {
-	c.input, c.greeted, c.early = input, 0, nil
-	c.greet()
+	c.input, c.sent, c.greeted = input, 0, 0
+	c.advance()
 }
 
-// greetings are what a node is told before all else, by the type of the request.
-func (c *console) greetings() []greeting {
-	all := []greeting{{"init", map[string]any{"node_id": c.name, "node_ids": c.cluster.nodes}}}
-	if c.cluster.workload.topology {
-		all = append(all, greeting{"topology", map[string]any{"topology": grid(c.cluster.nodes)}})
-	}
-	return all
-}
-
-type greeting struct {
-	kind   string
-	fields map[string]any
-}
-
-// greet tells the node what comes next, or lets in what has waited for the last answer.
-func (c *console) greet() {
-	if all := c.greetings(); c.greeted < len(all) {
-		next := all[c.greeted]
-		c.write(&Message{From: greeter, To: c.name, Body: request(next.kind, int64(c.greeted+1), next.fields)})
+// advance sends the next greeting if it is due, and delivers the messages that need not wait any longer.
+func (c *console) advance() {
+	if c.input == nil {
 		return
 	}
-	for _, m := range c.early {
-		c.write(m)
+	if !c.ready() && c.sent == c.greeted && (c.sent == 0 || c.cluster.initialised) {
+		c.write(c.cluster.greeting(c.name, c.sent))
+		c.sent++
 	}
-	c.early = nil
+	waiting := c.early[:0]
+	for _, m := range c.early {
+		if c.ready() || !c.cluster.isClient(m.From) {
+			c.write(m)
+		} else {
+			waiting = append(waiting, m)
+		}
+	}
+	c.early = waiting
 }
 
-func (c *console) ready() bool { return c.greeted == len(c.greetings()) }
+func (c *console) ready() bool { return c.greeted == len(c.cluster.greetings()) }
 
 func (c *console) write(m *Message) {
 	_, _ = c.input.Write(m.line()) // into memory
@@ -74,80 +87,93 @@ func (c *console) write(m *Message) {
 // Receive implements guest.Console.
 func (c *console) Receive(_ sim.Env, msg sim.Message) {
 	m, ok := msg.(*Message)
-	switch {
-	case !ok || c.input == nil:
-	case m.reply || c.ready():
-		c.write(m)
-	default:
+	if !ok {
+		return
+	}
+	if !m.greeting { // advance writes that itself, since a node that has restarted needs init first
 		c.early = append(c.early, m)
 	}
+	c.advance()
 }
 
 // Print implements guest.Console.
 func (c *console) Print(env sim.Env, text string) {
 	m, h, err := c.read(text)
 	if err == nil && m.To == greeter {
-		err = c.answered(h)
+		err = c.takeAnswer(env, m, h)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		env.Emit(Mistake{fmt.Sprintf("%s %v", c.name, err)})
-	case m.To == greeter:
-	case m.To == c.name:
+		return
+	}
+	c.cluster.spoken.Hold()
+	switch m.To {
+	case greeter:
+	case c.name:
 		c.Receive(env, m)
 	default:
-		env.Send(c.cluster.ids[m.To], m)
+		env.Send(c.cluster.route(m), m)
 	}
 }
 
 // read makes a message of a line. The error is the rest of a sentence about the node.
 func (c *console) read(text string) (*Message, header, error) {
 	var l line
+	var fields object
 	var h header
-	if err := json.Unmarshal([]byte(text), &l); err != nil {
+	if json.Unmarshal([]byte(text), &fields) != nil || json.Unmarshal([]byte(text), &l) != nil {
 		return nil, h, fmt.Errorf("prints a line that is no message: %q; a message is {\"src\": …, \"dest\": …, \"body\": {…}}, and all else belongs on standard error", excerpt(text))
 	}
-	to, known := c.cluster.ids[l.Dest]
-	isNode := known && int(to) <= len(c.cluster.nodes)
-	isService := int(to) > len(c.cluster.nodes)+len(c.cluster.clients)
 	bad := func(why string, args ...any) (*Message, header, error) {
 		return nil, h, fmt.Errorf("prints a message %s: %s", fmt.Sprintf(why, args...), excerpt(text))
 	}
-	switch {
-	case l.Src != c.name:
-		return bad("whose src is %q and not its own name", l.Src)
+	nodes := strings.Join(c.cluster.nodes, ", ")
+	switch name, unknown := fields.unknownField([]string{"src", "dest", "body", "id"}); {
+	case unknown:
+		return bad("with the field %q, where Maelstrom allows only src, dest, body and id", name)
+	case !c.cluster.exists(l.Src): // any other will do: a node may forward a message as it came
+		return bad("whose src is %q, which does not exist (the nodes are %s)", l.Src, nodes)
 	case l.Dest == "":
 		return bad("without a dest")
-	case !known && l.Dest != greeter:
-		return bad("to %q, which does not exist", l.Dest)
+	case !c.cluster.exists(l.Dest):
+		return bad("to %q, which does not exist (the nodes are %s)", l.Dest, nodes)
 	case !bytes.HasPrefix(l.Body, []byte("{")):
 		return bad("without a body, which should be an object")
 	}
+	var wrong *json.UnmarshalTypeError
 	err := json.Unmarshal(l.Body, &h)
+	toClient := l.Dest == greeter || c.cluster.isClient(l.Dest)
 	switch {
-	case isNode: // nodes talk to each other as they like
-	case err != nil:
-		return bad("whose body is wrong (%v)", err)
+	case c.cluster.isNode(l.Dest): // nodes talk to each other as they like
+	case errors.As(err, &wrong):
+		return bad("whose %s has the wrong type: type and text are strings; msg_id, in_reply_to and code are integers", wrong.Field)
+	case toClient && h.InReplyTo == nil: // Maelstrom's clients ignore it
 	case h.Type == "":
 		return bad("without a type")
-	case !isService && h.InReplyTo == nil:
-		return bad("to %s without in_reply_to", l.Dest)
 	}
-	return &Message{From: l.Src, To: l.Dest, Body: string(l.Body), reply: h.InReplyTo != nil}, h, nil
+	return &Message{From: l.Src, To: l.Dest, Body: string(l.Body)}, h, nil
 }
 
-// answered takes the answer to a greeting.
-func (c *console) answered(h header) error {
-	all := c.greetings()
-	if c.greeted == len(all) || *h.InReplyTo != int64(c.greeted+1) {
-		return nil // again
+// takeAnswer takes a message to the greeter, and ignores it unless it answers the open greeting.
+func (c *console) takeAnswer(env sim.Env, m *Message, h header) error {
+	if c.sent == c.greeted || h.InReplyTo == nil || *h.InReplyTo != int64(c.sent) {
+		return nil
 	}
-	kind := all[c.greeted].kind
-	if h.Type != kind+"_ok" {
-		return fmt.Errorf("answers %s with %s (%d %s), and not with %s_ok", kind, h.Type, h.Code, h.Text, kind)
+	asked := c.cluster.greetings()[c.greeted]
+	if h.Type != asked+"_ok" {
+		return fmt.Errorf("answers %s with %s (%d %s), and not with %s_ok", asked, h.Type, h.Code, h.Text, asked)
+	}
+	var body object
+	if asked != "init" && json.Unmarshal([]byte(m.Body), &body) == nil { // Maelstrom has no schema for init_ok
+		if wrong := acknowledged.checkAnswer(body); wrong != "" {
+			return fmt.Errorf("answers %s with a message %s: %s", asked, wrong, excerpt(m.Body))
+		}
+	}
+	if !c.cluster.started {
+		env.Send(c.cluster.coordinator, &Message{From: c.name, To: greeter, Body: m.Body})
 	}
 	c.greeted++
-	c.greet()
+	c.advance()
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
@@ -47,9 +48,10 @@ func (t Test) judge(ops []*sim.Op) checkers.Result {
 		panic("maelstrom: " + err.Error())
 	}
 	level, _ := t.level() // Check has looked
-	_, result, err := histories.Check(bytes.NewReader(history(ops)), model, histories.Options{Format: histories.JSON, Level: level})
+	_, result, err := histories.Check(bytes.NewReader(history(ops, t.workload().eventual)), model, histories.Options{Format: histories.JSON, Level: level})
 	if err != nil { // an answer is not of the form that it should have
-		return checkers.Result{Verdict: checkers.Invalid, Anomaly: "malformed answer", Detail: atLine.ReplaceAllString(err.Error(), "")}
+		why, _, _ := strings.Cut(atLine.ReplaceAllString(err.Error(), ""), "\n") // the rest is about the format of files
+		return checkers.Result{Verdict: checkers.Invalid, Anomaly: "malformed answer", Detail: why}
 	}
 	result.Ops, result.Shown = own(ops, result.Ops), own(ops, result.Shown)
 	return result
@@ -79,14 +81,15 @@ type entry struct {
 	Error     int             `json:"error,omitempty"`
 }
 
-// history is that of these operations, in order of steps.
-func history(ops []*sim.Op) []byte {
+// history is that of these operations, in order of steps. Final operations are marked as such only if the nodes had time to
+// converge before them.
+func history(ops []*sim.Op, converged bool) []byte {
 	var entries []entry
 	for _, op := range ops {
 		call := op.Input.(Call)
 		begin := entry{
 			Index: op.Call, Type: "invoke", Process: op.Client, F: call.F, Value: json.RawMessage(call.Value),
-			Final: call.Final, Beginning: call.Final && call.F == "assign",
+			Final: call.Final && converged, Beginning: call.Final && call.F == "assign",
 		}
 		if call.Key != "" {
 			begin.Key = json.RawMessage(call.Key)

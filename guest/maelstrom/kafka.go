@@ -12,19 +12,25 @@ import (
 // which are operations of the history.
 var kafka = &workload{
 	name: "kafka", clients: 2, last: []nemesis.Op{{Kind: "send", Key: "1", Value: "v0"}, {Kind: "read all"}},
+	probes: []probe{
+		retrying(nemesis.Op{Kind: "send", Key: "1"}),
+		{fullPoll, readAll},
+		{"commit_offsets", readAll}, // a poll commits the records that it returns
+		{"list_committed_offsets", func(c *client) { c.useLogs(nemesis.Op{Kind: "assign", Key: "1"}) }},
+	},
 	kinds: []kind{
-		{OpKind: nemesis.OpKind{Kind: "send", Weight: 3, Key: true, Value: true}, answer: "offset"},
-		{OpKind: nemesis.OpKind{Kind: "poll", Weight: 4}, answer: "msgs"},
-		{OpKind: nemesis.OpKind{Kind: "assign", Weight: 1, Key: true}, answer: "offsets"},
+		{OpKind: nemesis.OpKind{Kind: "send", Weight: 3, Key: true, Value: true}, answer: "offset", shape: anInteger},
+		{OpKind: nemesis.OpKind{Kind: "poll", Weight: 4}, answer: "msgs", shape: recordMap},
+		{OpKind: nemesis.OpKind{Kind: "assign", Weight: 1, Key: true}, answer: "offsets", shape: offsetMap},
 	},
 }
 
-// commit is a request whose answer has nothing in it.
-var commit kind
+func readAll(c *client) { c.useLogs(nemesis.Op{Kind: "read all"}) }
 
 // useLogs does an operation of a plan.
 func (c *client) useLogs(op nemesis.Op) bool {
-	send, poll, assign := &kafka.kinds[0], &kafka.kinds[1], &kafka.kinds[2]
+	kinds := c.cluster.workload.kinds
+	send, poll, assign := &kinds[0], &kinds[1], &kinds[2]
 	switch op.Kind {
 	case "send":
 		_, ok := c.call(Call{F: "send", Value: string(encode([]any{op.Key, number(op.Value)}))}, send,
@@ -39,7 +45,7 @@ func (c *client) useLogs(op nemesis.Op) bool {
 		}
 		committed := map[string]int64{}
 		if json.Unmarshal([]byte(answer), &committed) != nil {
-			return true // the judge will say so
+			return true // checkAnswer has reported it
 		}
 		c.offsets = map[string]int64{}
 		for _, log := range logs {
@@ -73,7 +79,7 @@ func (c *client) poll(k *kind) (came int, ok bool) {
 	}
 	var logs map[string][][]json.RawMessage
 	if json.Unmarshal([]byte(answer), &logs) != nil {
-		return 0, true // the judge will say so
+		return 0, true // checkAnswer has reported it
 	}
 	read := map[string]int64{}
 	for _, log := range slices.Sorted(maps.Keys(logs)) {
@@ -86,7 +92,8 @@ func (c *client) poll(k *kind) (came int, ok bool) {
 		}
 	}
 	if len(read) > 0 {
-		c.call(Call{F: "commit_offsets", Value: string(encode(read))}, &commit, map[string]any{"offsets": read})
+		c.cluster.succeeded[fullPoll] = true
+		c.call(Call{F: "commit_offsets", Value: string(encode(read))}, &acknowledged, map[string]any{"offsets": read})
 	}
 	return came, true
 }

@@ -82,6 +82,7 @@ func (t Test) Space(s nemesis.Space) nemesis.Space {
 		Min: netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: 100 * time.Microsecond, Max: 2 * time.Millisecond}},
 		Max: netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: time.Millisecond, Max: 20 * time.Millisecond}},
 	}}
+	s.ClientLinks = nil // no latency, as in Maelstrom: it would make operations overlap more, which hides anomalies
 	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(k nemesis.FaultKind) bool { return !slices.Contains(partitions, k.Kind) })
 	s.Storms = nemesis.Range[int]{Max: 4} // operations that meet show more than those that do not
 	s.Budget = nemesis.Budget{}
@@ -115,6 +116,28 @@ type Cluster struct {
 	consoles []*console            // the latest of each node
 	clients  []*client
 	said     []string // by each node on standard error, at last
+
+	spoken      *checkers.Property // "nodes speak Maelstrom's protocol"
+	coordinator sim.NodeID         // the last machine that Build adds
+	initialised bool               // every node has answered init, or has had the time to
+	started     bool               // the setup is complete
+	succeeded   map[string]bool    // by the type of a request, or the goal of a probe
+	lastReturn  time.Duration      // when the latest operation ended, final ones aside
+}
+
+func (c *Cluster) isNode(name string) bool {
+	id, known := c.ids[name]
+	return known && int(id) <= len(c.nodes)
+}
+
+func (c *Cluster) isClient(name string) bool {
+	i := int(c.ids[name]) - len(c.nodes)
+	return i > 0 && i <= len(c.clients)
+}
+
+func (c *Cluster) exists(name string) bool {
+	_, known := c.ids[name]
+	return known || name == greeter
 }
 
 // Mistake is the fact that a node has broken the protocol.
@@ -124,7 +147,10 @@ func (m Mistake) String() string { return m.What }
 
 // Cluster is that of a run whose nodes have these names. Their programs need its consoles.
 func (t Test) Cluster(r *harness.Run, nodes []string) *Cluster {
-	c := &Cluster{run: r, workload: t.workload(), nodes: nodes, ids: map[string]sim.NodeID{}, consoles: make([]*console, len(nodes)), said: make([]string, len(nodes))}
+	c := &Cluster{
+		run: r, workload: t.workload(), nodes: nodes, consoles: make([]*console, len(nodes)), said: make([]string, len(nodes)),
+		ids: map[string]sim.NodeID{}, succeeded: map[string]bool{},
+	}
 	for i, name := range nodes {
 		c.ids[name] = sim.NodeID(i + 1)
 	}
@@ -134,11 +160,10 @@ func (t Test) Cluster(r *harness.Run, nodes []string) *Cluster {
 // Build adds clients and services to the run, which has its nodes, and returns the wait until clients are served.
 func (c *Cluster) Build() harness.Progress {
 	r := c.run
-	spoken := r.Checks.Always("nodes speak Maelstrom's protocol")
-	spoken.Hold()
+	c.spoken = r.Checks.Always("nodes speak Maelstrom's protocol")
 	r.World.Watch(func(s *sim.Step) {
 		if m, ok := s.Payload.(Mistake); ok {
-			spoken.Check(false, m.String)
+			c.spoken.Check(false, m.String)
 		}
 	})
 	c.watchEnds()
@@ -148,6 +173,8 @@ func (c *Cluster) Build() harness.Progress {
 			return sim.Spawn(func(p *sim.Proc) { c.serve(p, s.name, s.start(p.Rand())) })
 		})
 	}
+	c.coordinator = r.AddBystander(func(sim.NodeID) sim.Node { return sim.Spawn(c.coordinate) })
+	r.World.At(0, c.bootAll)
 	return harness.Progress{Await: c.served, Waiting: c.waiting}
 }
 

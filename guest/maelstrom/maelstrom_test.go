@@ -31,22 +31,30 @@ func cluster(t *testing.T, workload, mistake string) *harness.Scenario {
 }
 
 func clusterFor(t *testing.T, test maelstrom.Test, mistake string) *harness.Scenario {
-	if testing.Short() {
-		t.Skip("compiles a program")
-	}
-	program, err := node()
-	require.NoError(t, err)
-	w := &world.World{Name: test.Workload, Program: program, Nodes: world.Count(3), Args: world.Words{test.Workload, mistake}}
+	w := worldOf(t, test.Workload, mistake)
 	w.Maelstrom.Test = test
 	s, err := w.Scenario(t.Context(), os.Stderr)
 	require.NoError(t, err)
 	return s
 }
 
+func worldOf(t *testing.T, workload, mistake string) *world.World {
+	if testing.Short() {
+		t.Skip("compiles a program")
+	}
+	program, err := node()
+	require.NoError(t, err)
+	w := &world.World{Name: workload, Program: program, Nodes: world.Count(3), Args: world.Words{workload, mistake}}
+	w.Maelstrom.Workload = workload
+	return w
+}
+
+var workloads = []string{
+	"broadcast", "echo", "g-counter", "g-set", "kafka", "lin-kv", "pn-counter", "txn-list-append", "txn-rw-register", "unique-ids",
+}
+
 func TestRightNodesAreNotAccused(t *testing.T) {
-	for _, workload := range []string{
-		"broadcast", "echo", "g-counter", "g-set", "kafka", "lin-kv", "pn-counter", "txn-list-append", "txn-rw-register", "unique-ids",
-	} {
+	for _, workload := range workloads {
 		t.Run(workload, func(t *testing.T) {
 			s := cluster(t, workload, "")
 			first := s.RunSeed(1, harness.Options{Deep: true})
@@ -79,9 +87,9 @@ func TestWrongNodesAreFound(t *testing.T) {
 
 		{"echo", "led", "nodes are available", "operations succeeded; the first that did not is echo \"Please echo"},
 
-		{"echo", "chatty", "nodes speak Maelstrom's protocol", `n1 prints a line that is no message: "hello"`},
+		{"echo", "chatty", "nodes speak Maelstrom's protocol", `n0 prints a line that is no message: "hello"`},
 		{"echo", "untyped", "nodes speak Maelstrom's protocol", "prints a message without a type"},
-		{"echo", "silent", "clients are served", "n1 has not answered init"},
+		{"echo", "silent", "clients are served", "n0 has not answered init"},
 		{"echo", "faint", "no node ends", "panic: too much"},
 	} {
 		t.Run(test.workload+" "+test.mistake, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 type Message struct {
 	From, To string
 	Body     string // JSON
-	reply    bool   // to a request
+	greeting bool   // init or topology
 }
 
 func (m *Message) String() string { return m.Body }

@@ -56,7 +56,9 @@ func (c *Cluster) serve(p *sim.Proc, name string, s service) {
 			continue // nobody waits for an answer
 		}
 		answer["in_reply_to"] = *q.ID
-		p.Send(mail.From, &Message{From: name, To: m.From, Body: string(encode(answer)), reply: true})
+		if to, known := c.ids[m.From]; known { // not mail.From: a node may have forwarded a client's request
+			p.Send(to, &Message{From: name, To: m.From, Body: string(encode(answer))})
+		}
 	}
 }
 

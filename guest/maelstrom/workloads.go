@@ -16,6 +16,8 @@ type workload struct {
 	topology bool // nodes are told who their neighbours are
 	// eventual has nodes agree only in the end, so that each node's last answer is judged by itself.
 	eventual bool
+	// probes are the kinds of operations that must succeed once, besides those in last.
+	probes []probe
 	// last are the operations that clients do once all faults are over, each until it succeeds.
 	last []nemesis.Op
 }
@@ -25,8 +27,12 @@ type kind struct {
 	nemesis.OpKind
 	ask    func(op nemesis.Op) ask
 	answer string // the field of an answer that histories have; empty: none
+	shape  shape  // of that field
 	finds  bool   // an error may say what it has found, which is an answer
 }
+
+// acknowledged is a request whose answer has nothing in it.
+var acknowledged kind
 
 // ask is what one operation asks for.
 type ask struct {
@@ -49,9 +55,10 @@ var keys = []string{"1", "2", "3", "4"}
 var workloads = []*workload{
 	{
 		name: "broadcast", clients: 1, topology: true, eventual: true, last: []nemesis.Op{{Kind: "read"}},
+		probes: []probe{retrying(nemesis.Op{Kind: "broadcast"})},
 		kinds: []kind{
 			{OpKind: nemesis.OpKind{Kind: "broadcast", Weight: 1, Value: true}, ask: one("message", valueOf)},
-			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "messages"},
+			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "messages", shape: aList},
 		},
 	}, {
 		name: "echo", clients: 1, last: []nemesis.Op{{Kind: "echo", Value: "v0"}},
@@ -63,14 +70,16 @@ var workloads = []*workload{
 	counter("g-counter", 0),
 	{
 		name: "g-set", clients: 1, eventual: true, last: []nemesis.Op{{Kind: "read"}},
+		probes: []probe{retrying(nemesis.Op{Kind: "add"})},
 		kinds: []kind{
 			{OpKind: nemesis.OpKind{Kind: "add", Weight: 1, Value: true}, ask: one("element", valueOf)},
-			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "value"},
+			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "value", shape: aList},
 		},
 	},
 	kafka,
 	{
 		name: "lin-kv", clients: 2, last: []nemesis.Op{{Kind: "read", Key: "1"}, {Kind: "read", Key: "2"}, {Kind: "read", Key: "3"}, {Kind: "read", Key: "4"}},
+		probes: []probe{retrying(nemesis.Op{Kind: "write", Key: "1"}), swapping},
 		kinds: []kind{
 			{
 				OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, answer: "value", finds: true,
@@ -93,7 +102,7 @@ var workloads = []*workload{
 	transactions("txn-list-append", "append"),
 	transactions("txn-rw-register", "w"),
 	{
-		name: "unique-ids", clients: 2, last: []nemesis.Op{{Kind: "generate"}},
+		name: "unique-ids", clients: 2, last: []nemesis.Op{{Kind: "generate"}, {Kind: "generate"}}, // one id cannot collide
 		kinds: []kind{{OpKind: nemesis.OpKind{Kind: "generate", Weight: 1}, ask: nothing, answer: "id"}},
 	},
 }
@@ -102,6 +111,7 @@ var workloads = []*workload{
 func counter(name string, least int) *workload {
 	return &workload{
 		name: name, clients: 1, eventual: true, last: []nemesis.Op{{Kind: "read"}},
+		probes: []probe{retrying(nemesis.Op{Kind: "add", Arg: "1"})},
 		kinds: []kind{
 			{
 				OpKind: nemesis.OpKind{Kind: "add", Weight: 1, Arg: func(_ nemesis.Op, _ []nemesis.Op, below func(n int) int) string {
@@ -109,7 +119,7 @@ func counter(name string, least int) *workload {
 				}},
 				ask: one("delta", func(op nemesis.Op) any { return number(op.Arg) }),
 			},
-			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "value"},
+			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "value", shape: anInteger},
 		},
 	}
 }
@@ -118,7 +128,7 @@ func counter(name string, least int) *workload {
 func transactions(name, write string) *workload {
 	const longest = 4
 	return &workload{
-		name: name, clients: 2, last: []nemesis.Op{{Kind: "txn", Arg: "r 1, r 2, r 3, r 4"}},
+		name: name, clients: 2, last: []nemesis.Op{{Kind: "txn", Arg: "r 1, r 2, r 3, r 4"}}, probes: []probe{writing(write)},
 		kinds: []kind{{
 			OpKind: nemesis.OpKind{Kind: "txn", Weight: 1, Value: true, Arg: func(op nemesis.Op, _ []nemesis.Op, below func(n int) int) string {
 				parts := make([]string, 1+below(longest))
@@ -130,7 +140,7 @@ func transactions(name, write string) *workload {
 				}
 				return strings.Join(parts, ", ")
 			}},
-			ask: one("txn", func(op nemesis.Op) any { return operations(op.Arg) }), answer: "txn",
+			ask: one("txn", func(op nemesis.Op) any { return operations(op.Arg) }), answer: "txn", shape: aList,
 		}},
 	}
 }

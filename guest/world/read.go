@@ -113,7 +113,7 @@ type Nodes []Node
 func Count(n int) Nodes {
 	nodes := make(Nodes, n)
 	for i := range nodes {
-		nodes[i].Name = fmt.Sprintf("n%d", i+1)
+		nodes[i] = Node{Name: fmt.Sprintf("n%d", i+1), counted: true}
 	}
 	return nodes
 }

@@ -27,6 +27,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if err := w.Check(); err != nil {
 		return nil, err
 	}
+	w = w.withMaelstromNames()
 	program, known, err := w.open(ctx, w.Program, progress)
 	if err != nil {
 		return nil, err
@@ -44,7 +45,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	}
 	s := &harness.Scenario{
 		Name: w.Name, Doc: fmt.Sprintf("%d nodes of %s", len(w.Nodes), w.Program),
-		Space: w.space(), Tail: tail,
+		Space: w.space(), Tail: tail, Names: w.maelstromNames(),
 		Facts: []string{"Started", "Ended"}, Memory: shared,
 		Build: func(r *harness.Run) {
 			expectAssertions(r, known)

@@ -53,6 +53,8 @@ type Node struct {
 	Args  Words             `yaml:"args"` // follow those that all have
 	Env   map[string]string `yaml:"env"`
 	Delay time.Duration     `yaml:"delay"` // until its program starts for the first time
+
+	counted bool // Count chose its name; see withMaelstromNames
 }
 
 // Line says what it means that a program prints a line which matches.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -28,6 +29,8 @@ var (
 	number  float64
 	waiting = map[float64]chan object{}
 	mistake string
+
+	initialised atomic.Bool
 )
 
 func main() {
@@ -58,7 +61,7 @@ func main() {
 		go func() {
 			if mistake == "led" && me != "n1" && m.Src[0] == 'c' {
 				reply(m, follow(m))
-			} else {
+			} else if !habit(m, serve) {
 				reply(m, serve(m))
 			}
 		}()
@@ -78,7 +81,11 @@ func begin(m message) {
 	if mistake == "chatty" {
 		fmt.Println("hello")
 	}
-	reply(m, object{"type": "init_ok"})
+	go func() {
+		prepare("init")
+		initialised.Store(true)
+		reply(m, object{"type": "init_ok"})
+	}()
 }
 
 func reply(m message, body object) {
@@ -92,8 +99,10 @@ func reply(m message, body object) {
 	send(m.Src, body)
 }
 
-func send(to string, body object) {
-	text, err := json.Marshal(message{me, to, body})
+func send(to string, body object) { emit(message{me, to, body}) }
+
+func emit(line any) {
+	text, err := json.Marshal(line)
 	if err != nil {
 		panic(err)
 	}
@@ -102,18 +111,23 @@ func send(to string, body object) {
 	os.Stdout.Write(append(text, '\n'))
 }
 
+// call sends a request once.
+func call(to string, body object) <-chan object {
+	answer := make(chan object, 1)
+	mu.Lock()
+	number++
+	body["msg_id"] = number
+	waiting[number] = answer
+	mu.Unlock()
+	send(to, body)
+	return answer
+}
+
 // ask sends a request until it is answered.
 func ask(to string, body object) object {
 	for {
-		answer := make(chan object, 1)
-		mu.Lock()
-		number++
-		body["msg_id"] = number
-		waiting[number] = answer
-		mu.Unlock()
-		send(to, body)
 		select {
-		case a := <-answer:
+		case a := <-call(to, body):
 			return a
 		case <-time.After(500 * time.Millisecond):
 			if mistake == "hasty" || mistake == "led" && to == "n1" {
@@ -176,6 +190,7 @@ func spread(one, all string) func(m message) object {
 			defer mu.Unlock()
 			return object{all: slices.Clone(set)}
 		case "topology":
+			prepare("topology")
 			return object{}
 		}
 		v := m.Body[one]
@@ -198,7 +213,7 @@ func count(m message) object {
 	if m.Body["type"] == "read" {
 		sum := 0.0
 		for _, node := range append(slices.Clone(others), me) {
-			if mistake == "" { // after a write of its own a node sees what came before that
+			if mistake != "early" { // after a write of its own a node sees what came before that
 				ask("seq-kv", object{"type": "write", "key": "now " + me, "value": unique()})
 			}
 			v, _ := ask("seq-kv", object{"type": "read", "key": node})["value"].(float64)
