@@ -41,11 +41,11 @@ long:
 	CGO_ENABLED=0 $(GO) test -vet=off -run '^$(LONGEST)$$' ./internal/docs/ $(packages)
 	CGO_ENABLED=0 $(GO) test -vet=off -skip '^$(LONGEST)$$' ./scenarios
 
-# What is released goes on to work: programs, command lines and files.
+# Both releases keep working: programs, command lines, JSON and files.
 compat:
 	CGO_ENABLED=0 $(GO) test ./internal/compat
 
-# What linters find in code that is newer than the released commit: .golangci.yml says which they are. A shallow clone lacks that
+# What linters find in code that is newer than the first release: .golangci.yml says which they are. A shallow clone lacks that
 # commit, and cannot tell what is newer.
 lint:
 	@released=$$(cat internal/compat/released); \

@@ -1,233 +1,137 @@
 package compat
 
 import (
-	"bytes"
+	"bufio"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
+	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
-
-	// The tests build these and run them. Go keeps the results of tests, and only runs them again if what they import is new.
-	_ "github.com/seedbed-sim/seedbed/cli"
-	_ "github.com/seedbed-sim/seedbed/simtest"
-	_ "github.com/seedbed-sim/seedbed/studies"
 )
 
-var source = flag.String("source", "../..", "the `folder` of the version that is checked")
+var source = flag.String("source", "../..", "the `directory` of the version that is checked")
 
-// TestAPI compiles a file that uses every exported name of the released version with its types. That file is kept as a text,
-// byte for byte, since gofmt would change it.
+// releases are the released commits. Each has a directory in testdata.
+var releases = []string{"6bf9dcc", "9fc9850"}
+
+// TestAPI compiles, for each release, a file that uses every exported name with its types. The files are kept as text, byte
+// for byte, since gofmt would change them.
 func TestAPI(t *testing.T) {
 	user := newUser(t)
-	api, err := os.ReadFile("testdata/api.txt")
-	require.NoError(t, err)
-	user.write("api/api.go", api)
-	user.command("go", "build", "./api")
+	for _, release := range releases {
+		api, err := os.ReadFile(filepath.Join("testdata", release, "api.txt"))
+		require.NoError(t, err)
+		user.write("api/"+release+"/api.go", api)
+	}
+	user.command("go", "list", "-export", "./api/...") // compiles without linking
 }
 
-// TestPromises runs the command lines in testdata/promised, in a folder with the files that the released version wrote. The
-// flag -rewrite rewrites what they promise: only the script record may do so.
+// TestPromises runs the command lines in testdata/RELEASE/promised, in a directory with the files that the release wrote, and
+// compares the result with what the release itself gave. Only the script record may use the flag -rewrite.
 //
-//	reads   they print the same, to the letter, and end with the same code
-//	prints  so do they, but for times by the wall clock and what else a seed promises to one build only
-//	flags   the flags in their help are still there
-//	fields  the fields of their JSON are still there
+//	exits       each command ends with the same exit code
+//	attributes  so does each test binary, and its tests report the same attributes
+//	prints      the output is the same to the letter: for formats that other tools read, never for text for people
+//	flags       the flags in the help are still there
+//	fields      the fields of the JSON are still there, with the same types
+//	values      the fields of the JSON still have the same values, and the exit codes are the same
+//
+// For fields and values, only=(PATH, …) selects parts of the JSON and except=(PATH, …) leaves parts out. New flags and fields
+// are always allowed.
 func TestPromises(t *testing.T) {
 	user := newUser(t)
-	user.command("go", "build", "-o", "lamp", ".")
-	user.command("go", "test", "-c", "-o", "lamp.test", ".")
-	seedbed := exec.Command("go", "build", "-ldflags=-s", "-o", filepath.Join(user.dir, "seedbed"), "./cmd/seedbed")
-	seedbed.Dir = *source
-	out, err := seedbed.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	require.NoError(t, os.CopyFS(user.dir, os.DirFS("testdata/written")))
-
-	datadriven.Walk(t, "testdata/promised", func(t *testing.T, path string) {
-		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			var now strings.Builder
-			for line := range strings.Lines(d.Input) {
-				r := user.run(t, strings.Fields(line))
-				switch d.Cmd {
-				case "reads":
-					now.WriteString(r.text())
-				case "prints":
-					now.WriteString(differs.ReplaceAllString(r.text(), "…"))
-				case "flags":
-					now.WriteString(r.flags())
-				case "fields":
-					now.WriteString(r.fields(t))
-				default:
-					d.Fatalf(t, "there is no %s", d.Cmd)
-				}
-			}
-			if rewriting() {
-				return now.String()
-			}
-			return keeps(d, now.String())
+	user.buildCommands()
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) {
+			user.unpack(filepath.Join("testdata", release, "written"))
+			datadriven.Walk(t, filepath.Join("testdata", release, "promised"), func(t *testing.T, path string) {
+				datadriven.RunTest(t, path, user.checkPromise)
+			})
 		})
-	})
+	}
+	t.Run("SEEDBED_TOKEN", user.checkToken)
 }
 
-func rewriting() bool { return flag.Lookup("rewrite").Value.String() == "true" }
-
-// keeps returns what was promised if it is kept, and else what is there now, which then differs.
-func keeps(d *datadriven.TestData, now string) string {
-	if d.Cmd == "reads" || d.Cmd == "prints" {
-		return now
+func (u *user) checkPromise(t *testing.T, d *datadriven.TestData) string {
+	var results []result
+	for line := range strings.Lines(d.Input) {
+		results = append(results, u.run(t, strings.Fields(line)))
 	}
-	lines, gone := strings.Split(now, "\n"), ""
-	for promised := range strings.SplitSeq(d.Expected, "\n") {
-		if !slices.Contains(lines, promised) {
-			gone += "GONE: " + promised + "\n"
+	var paths selection
+	d.MaybeScanArgs(t, "only", &paths.only)
+	d.MaybeScanArgs(t, "except", &paths.except)
+	each := func(describe func(result) string) (text string) {
+		for _, r := range results {
+			text += describe(r)
 		}
+		return text
 	}
-	if gone != "" {
-		return gone
+	switch d.Cmd {
+	case "exits":
+		return each(result.exit)
+	case "attributes":
+		return each(result.attributes)
+	case "prints":
+		return each(func(r result) string { return r.stdout + r.exit() })
+	case "flags":
+		return allowAdditions(t, d, each(result.flags))
+	case "fields":
+		return allowAdditions(t, d, each(func(r result) string { return r.fields(t, paths) }))
+	case "values":
+		return allowAdditions(t, d, values(t, results, paths))
 	}
-	return d.Expected
+	d.Fatalf(t, "unknown directive %s", d.Cmd)
+	return ""
 }
 
-// user is a folder with the program of a user, a module of its own that needs the version that is checked.
-type user struct {
-	t   *testing.T
-	dir string
+// allowAdditions returns the promised lines that are still among the current ones, so that the test shows the others as missing.
+func allowAdditions(t *testing.T, d *datadriven.TestData, current string) string {
+	if flag.Lookup("rewrite").Value.String() == "true" {
+		return current
+	}
+	lines := slices.Collect(strings.Lines(current))
+	kept := strings.Join(slices.DeleteFunc(slices.Collect(strings.Lines(d.Expected)), func(promised string) bool {
+		return !slices.Contains(lines, promised)
+	}), "")
+	if kept != d.Expected {
+		t.Logf("this version gives:\n%s", current)
+	}
+	return kept
 }
 
-func newUser(t *testing.T) *user {
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("no go command here: ", err)
-	}
-	root, err := filepath.Abs(*source)
+// checkToken has a worker log in to a mock of a NATS server, which must get the token from the worker's environment.
+func (u *user) checkToken(t *testing.T) {
+	server, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	u := &user{t, t.TempDir()}
-	require.NoError(t, os.CopyFS(u.dir, os.DirFS("testdata/module")))
-	mod, err := os.ReadFile(filepath.Join(root, "go.mod"))
-	require.NoError(t, err)
-	_, needs, _ := bytes.Cut(mod, []byte("\ngo "))
-	u.write("go.mod", fmt.Appendf(nil, "module example.com/lamp\n\ngo %s\nrequire github.com/seedbed-sim/seedbed v0.0.0\n"+
-		"replace github.com/seedbed-sim/seedbed => %s\n", needs, root))
-	sums, err := os.ReadFile(filepath.Join(root, "go.sum"))
-	require.NoError(t, err)
-	u.write("go.sum", sums)
-	return u
-}
-
-func (u *user) write(name string, data []byte) {
-	path := filepath.Join(u.dir, name)
-	require.NoError(u.t, os.MkdirAll(filepath.Dir(path), 0o777))
-	require.NoError(u.t, os.WriteFile(path, data, 0o666))
-}
-
-// command runs a command that must succeed.
-func (u *user) command(name string, args ...string) {
-	u.t.Helper()
-	out, err := u.start(name, args...).CombinedOutput()
-	require.NoError(u.t, err, "%s", out)
-}
-
-func (u *user) start(name string, args ...string) *exec.Cmd {
-	c := exec.Command(name, args...)
-	c.Dir = u.dir
-	flags := strings.TrimSpace(os.Getenv("GOFLAGS") + " -mod=mod -ldflags=-s") // without symbols, programs link in two thirds of the time
-	c.Env = append(os.Environ(), "GOFLAGS="+flags, "GOPROXY=off", "GOWORK=off", "PWD="+u.dir)
-	return c
-}
-
-// result is what came of a command line.
-type result struct {
-	words          []string
-	stdout, stderr string
-	code           int
-}
-
-// run runs a program of the folder. Variables may stand before its name, as in a shell.
-func (u *user) run(t *testing.T, words []string) result {
-	n := slices.IndexFunc(words, func(word string) bool { return !strings.Contains(word, "=") })
-	c := u.start(filepath.Join(u.dir, words[n]), words[n+1:]...)
-	c.Env = append(c.Env, words[:n]...)
-	var stdout, stderr strings.Builder
-	c.Stdout, c.Stderr = &stdout, &stderr
-	err := c.Run()
-	if exit := new(exec.ExitError); err != nil && !errors.As(err, &exit) {
-		t.Fatal(err)
-	}
-	here := strings.NewReplacer(u.dir, "DIR")
-	return result{words[n:], here.Replace(stdout.String()), here.Replace(stderr.String()), c.ProcessState.ExitCode()}
-}
-
-// text is what was printed, and the exit code. Progress goes to standard error, and only matters if nothing else was said.
-func (r result) text() string {
-	text := r.stdout
-	if text == "" {
-		text = r.stderr
-	}
-	return fmt.Sprintf("%sexit code %d\n", text, r.code)
-}
-
-// differs is what may differ between two runs or two builds: times by the wall clock, and hashes. How many steps a catalogue's
-// plan takes changes with its model.
-var differs = regexp.MustCompile(`(?m)\d+ steps, \S+ virtual, \S+ wall, hash [0-9a-f]{16}|hash [0-9a-f]{16}|\(\d+\.\d\ds\)| \d+\.\d |  [\d.]+[µm]?s$`)
-
-// aFlag finds flags in a help text of a command, or of a test, with the kind of value that they have.
-var aFlag = regexp.MustCompile(`(?m)^ +(?:-\w, )?(--?[\w.-]+)( \S+?\[=|  |$| \S+)`)
-
-// flags has a line for each flag: with =VALUE if it needs one, [=VALUE] if it may have one.
-func (r result) flags() string {
-	command := strings.Join(r.words[:max(1, len(r.words)-1)], " ")
-	var b strings.Builder
-	for _, found := range aFlag.FindAllStringSubmatch(r.stdout+r.stderr, -1) {
-		if strings.HasPrefix(found[1], "-test.") {
-			continue // Go's own
+	defer server.Close()
+	logins := make(chan string, 1)
+	go func() {
+		defer close(logins)
+		conn, err := server.Accept()
+		if err != nil {
+			return
 		}
-		value := "=VALUE"
-		switch kind := strings.TrimSpace(found[2]); {
-		case kind == "":
-			value = ""
-		case strings.HasSuffix(kind, "[="):
-			value = "[=VALUE]"
-		}
-		fmt.Fprintf(&b, "%s %s%s\n", command, found[1], value)
+		defer conn.Close()
+		_ = conn.SetDeadline(time.Now().Add(time.Minute))
+		fmt.Fprint(conn, `INFO {"auth_required":true,"max_payload":1048576}`+"\r\n")
+		login, _ := bufio.NewReader(conn).ReadString('\n')
+		logins <- strings.TrimPrefix(login, "CONNECT ")
+		fmt.Fprint(conn, "-ERR 'Authorization Violation'\r\n")
+	}()
+	r := u.run(t, []string{"SEEDBED_TOKEN=sesame", "seedbed", "worker", "--workers", "1", "--nats", "nats://" + server.Addr().String()})
+	require.Equal(t, 2, r.code, r.stderr)
+	server.Close()
+	var login struct {
+		Token string `json:"auth_token"`
 	}
-	return b.String()
-}
-
-// fields has a line for each path in the JSON that was printed.
-func (r result) fields(t *testing.T) string {
-	paths := make(map[string]bool)
-	for d := json.NewDecoder(strings.NewReader(r.stdout)); d.More(); {
-		var v any
-		require.NoError(t, d.Decode(&v), "%s", r.words)
-		walk(strings.Join(r.words[:2], " "), v, paths)
-	}
-	var all []string
-	for path := range paths {
-		all = append(all, path)
-	}
-	slices.Sort(all)
-	return strings.Join(all, "\n") + "\n"
-}
-
-func walk(path string, v any, paths map[string]bool) {
-	switch v := v.(type) {
-	case map[string]any:
-		for name, field := range v {
-			walk(path+" ."+name, field, paths)
-		}
-	case []any:
-		for _, element := range v {
-			walk(path+"[]", element, paths)
-		}
-	default:
-		paths[fmt.Sprintf("%s %T", path, v)] = true
-	}
+	require.NoError(t, json.Unmarshal([]byte(<-logins), &login), r.stderr)
+	require.Equal(t, "sesame", login.Token)
 }

@@ -1,6 +1,10 @@
-// Package compat keeps what is released working, by tests: programs that use its exported names compile, command lines have
-// their flags, exit codes and variables, and files that it wrote open and print as they did. It holds no code.
+// Package compat tests that what is released keeps working: programs that use its exported names compile, command lines keep
+// their flags, exit codes, variables and JSON, and the files that it wrote or read open whole. It holds no code.
 //
-// The released commit stands in the file released. What it promised lies in testdata, as the script record had that commit
-// write it. A promise is edited only where what was printed had been wrong, or in units that nobody uses, and the commit says why.
+// Each release has a directory in testdata, filled by the script record from that commit: api.txt uses all exported names,
+// written has files that the release wrote, and promised has command lines with their results. testdata/module holds a user's
+// programs and files. Text for people, and the hashes and step counts of runs, are not promised. A promise is edited only where
+// the recorded result was wrong, and the commit says why.
+//
+// The file released names the first release, which is the linter's baseline.
 package compat

@@ -1,0 +1,5 @@
+program: .
+args: echo
+nodes: 2
+maelstrom: echo
+faults: {time: 5s}

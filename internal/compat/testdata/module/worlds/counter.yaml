@@ -1,0 +1,2 @@
+{"program": "../store", "nodes": 1,
+ "clients": {"port": 80, "model": "counter", "operations": {"add": "POST /{key}", "read": "GET /{key}"}}}

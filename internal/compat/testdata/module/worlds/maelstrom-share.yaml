@@ -1,0 +1,3 @@
+program: ../store
+nodes: {a: {}, b: {}}
+maelstrom: {workload: lin-kv, availability: 0.9}

@@ -1,0 +1,1 @@
+{program: ../store, nodes: 2, maelstrom: unique-ids}
