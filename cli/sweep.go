@@ -108,6 +108,7 @@ Control-C ends a sweep and sums up what there is.`, defaultSeeds)),
 		if s.seeds == nil && !spent.given {
 			s.seeds = seeds.Ranges{{First: s.first, Last: s.first + defaultSeeds - 1}}
 		}
+		whole := s.whole(share.value.n)
 		if share.given {
 			if err := s.take(share.value); err != nil {
 				return err
@@ -130,7 +131,7 @@ Control-C ends a sweep and sums up what there is.`, defaultSeeds)),
 			return err
 		}
 		if tally.given {
-			s.keep(tally.value)
+			s.keep(tally.value, whole)
 		}
 		return s.folder.err
 	}

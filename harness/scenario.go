@@ -27,6 +27,10 @@ type Scenario struct {
 	Name string // "raft/kv"
 	Doc  string // one line
 
+	// Digest identifies what the scenario runs besides this binary, such as a real program and its seedbed.yaml; it is empty
+	// for a model. Results with different digests are not merged, and a campaign rechecks its findings when it changes.
+	Digest string
+
 	// Anomaly is empty for a model that is meant to be right. A demonstration names the property that must be found
 	// violated, as checkers.Property prints it; any other violation is a finding.
 	Anomaly string

@@ -28,11 +28,12 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		return nil, err
 	}
 	w = w.withMaelstromNames()
-	program, known, err := w.open(ctx, w.Program, progress)
+	inputs := w.newDigest()
+	program, known, err := w.open(ctx, w.Program, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
-	addWorkload, err := w.openWorkload(ctx, progress)
+	addWorkload, err := w.openWorkload(ctx, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +46,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	}
 	s := &harness.Scenario{
 		Name: w.Name, Doc: fmt.Sprintf("%d nodes of %s", len(w.Nodes), w.Program),
-		Space: w.space(), Tail: tail, Names: w.maelstromNames(),
+		Space: w.space(), Tail: tail, Names: w.maelstromNames(), Digest: inputs.finish(nodes),
 		Facts: []string{"Started", "Ended"}, Memory: shared,
 		Build: func(r *harness.Run) {
 			expectAssertions(r, known)
@@ -76,7 +77,7 @@ const shared = 1 << 30
 const tail = 10 * time.Second
 
 // open compiles a program, unless it is compiled, and reads it. If it compiles it, it knows what the program asserts.
-func (w *World) open(ctx context.Context, program string, progress io.Writer) (*guest.Program, []build.Assertion, error) {
+func (w *World) open(ctx context.Context, program string, inputs digest, progress io.Writer) (*guest.Program, []build.Assertion, error) {
 	var known []build.Assertion
 	file := program
 	if !filepath.IsAbs(file) {
@@ -88,6 +89,9 @@ func (w *World) open(ctx context.Context, program string, progress io.Writer) (*
 			return nil, nil, err
 		}
 		file, known = built.File, built.Assertions
+	}
+	if err := inputs.addFile(file); err != nil {
+		return nil, nil, err
 	}
 	opened, err := guest.Open(file, Cache())
 	return opened, known, err

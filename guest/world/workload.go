@@ -23,11 +23,11 @@ type Workload struct {
 }
 
 // openWorkload returns what adds the workload to a run.
-func (w *World) openWorkload(ctx context.Context, progress io.Writer) (add func(r *harness.Run, running harness.Progress), err error) {
+func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Writer) (add func(r *harness.Run, running harness.Progress), err error) {
 	if w.Workload.Program == "" {
 		return func(*harness.Run, harness.Progress) {}, nil
 	}
-	program, known, err := w.open(ctx, w.Workload.Program, progress)
+	program, known, err := w.open(ctx, w.Workload.Program, inputs, progress)
 	if err != nil {
 		return nil, err
 	}

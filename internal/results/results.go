@@ -19,6 +19,8 @@ const Format = 1
 type Results struct {
 	Build string
 	Parts []*Part // by scenario
+	// Sweeps are those that the parts belong to. Campaigns and earlier versions do not record them.
+	Sweeps []Sweep
 }
 
 // Part is what came of some seeds of a scenario.
@@ -33,11 +35,13 @@ type Part struct {
 type resultsJSON struct {
 	Format int         `json:"tally"`
 	Build  string      `json:"build"`
+	Sweeps []Sweep     `json:"sweeps,omitempty"`
 	Parts  []*partJSON `json:"parts"`
 }
 
 type partJSON struct {
 	Scenario   string         `json:"scenario"`
+	Digest     string         `json:"digest,omitempty"`
 	Seeds      string         `json:"seeds"`
 	Wall       float64        `json:"wall_seconds"`
 	Divergence string         `json:"divergence,omitempty"`
@@ -56,7 +60,7 @@ func (r *Results) Add(p *Part) error {
 // Merge adds what came of other seeds of the scenario.
 func (p *Part) Merge(o *Part) error {
 	if rest := o.Seeds.Without(p.Seeds); rest.Len() != o.Seeds.Len() {
-		return fmt.Errorf("seeds %s of %s count already", o.Seeds.Without(rest), p.Scenario.Name)
+		return fmt.Errorf("seeds %s of %s would count twice", o.Seeds.Without(rest), p.Scenario.Name)
 	}
 	p.Seeds = p.Seeds.With(o.Seeds)
 	p.Tally.Merge(o.Tally)
@@ -69,9 +73,9 @@ func (p *Part) Merge(o *Part) error {
 
 // JSON is the file, or the message.
 func (r *Results) JSON() ([]byte, error) {
-	j := resultsJSON{Format: Format, Build: r.Build, Parts: []*partJSON{}}
+	j := resultsJSON{Format: Format, Build: r.Build, Sweeps: r.Sweeps, Parts: []*partJSON{}}
 	for _, p := range r.Parts {
-		j.Parts = append(j.Parts, &partJSON{p.Scenario.Name, p.Seeds.String(), p.Wall.Seconds(), p.Divergence, p.Tally})
+		j.Parts = append(j.Parts, &partJSON{p.Scenario.Name, p.Scenario.Digest, p.Seeds.String(), p.Wall.Seconds(), p.Divergence, p.Tally})
 	}
 	return json.Marshal(j)
 }
@@ -91,6 +95,12 @@ func Read(data []byte, build string, find func(name string) (*harness.Scenario, 
 		return nil, fmt.Errorf("build: these are results of %s, and this is %s", j.Build, build)
 	}
 	r := &Results{Build: j.Build}
+	for _, s := range j.Sweeps {
+		if err := s.check(); err != nil {
+			return nil, fmt.Errorf("sweeps: %w", err)
+		}
+		r.Expect(s)
+	}
 	for _, p := range j.Parts {
 		part, err := p.read(find)
 		if err == nil {
@@ -107,6 +117,10 @@ func (p *partJSON) read(find func(name string) (*harness.Scenario, error)) (*Par
 	s, err := find(p.Scenario)
 	if err != nil {
 		return nil, err
+	}
+	if p.Digest != "" && p.Digest != s.Digest {
+		return nil, fmt.Errorf("%s: these results are of another version of the program or its files (%s, here %s); "+
+			"merge with the version that was swept, or sweep again", p.Scenario, p.Digest, s.Digest)
 	}
 	ran, err := seeds.Parse(p.Seeds)
 	if err != nil {

@@ -63,7 +63,7 @@ func TestResultsMergeInAnyOrder(t *testing.T) {
 func TestBadResults(t *testing.T) {
 	good := Results{Build: "this"}
 	require.NoError(t, good.Add(run(t, "raft/deposed", seeds.Ranges{{First: 1, Last: 3}})))
-	require.EqualError(t, good.Add(run(t, "raft/deposed", seeds.Ranges{{First: 3, Last: 4}})), "seeds 3 of raft/deposed count already")
+	require.EqualError(t, good.Add(run(t, "raft/deposed", seeds.Ranges{{First: 3, Last: 4}})), "seeds 3 of raft/deposed would count twice")
 	require.Equal(t, int64(3), good.Parts[0].Tally.Seeds, "nothing has changed")
 	data, err := good.JSON()
 	require.NoError(t, err)
@@ -74,6 +74,10 @@ func TestBadResults(t *testing.T) {
 		{`"build":"this"`, `"build":"that"`, "build: these are results of that, and this is this"},
 		{`"seeds":"1-3"`, `"seeds":"1-4"`, "raft/deposed: results: these are not those of 4 seeds"},
 		{`"seeds":"1-3"`, `"seeds":"3-1"`, `raft/deposed: seeds "3-1": "3-1" runs backwards; write 1-3`},
+		{`"seeds":"1-3"`, `"digest":"ab","seeds":"1-3"`, "raft/deposed: these results are of another version of the program"},
+		{`"parts":`, `"sweeps":[{"seeds":"1-3","parts":0}],"parts":`, "sweeps: 3 seeds cannot be split into 0 parts"},
+		{`"parts":`, `"sweeps":[{"seeds":"1-3","parts":4}],"parts":`, "sweeps: 3 seeds cannot be split into 4 parts"},
+		{`"parts":`, `"sweeps":[{"parts":1}],"parts":`, "sweeps: seeds \"\": a seed is missing"},
 		{"raft/deposed", "raft/disposed", `unknown scenario "raft/disposed"`},
 		{`"quantifier":"always"`, `"quantifier":"mostly"`, `a property has no quantifier "mostly"`},
 	} {
@@ -82,4 +86,25 @@ func TestBadResults(t *testing.T) {
 		_, err := Read([]byte(bad), "this", scenarios.Catalogue().Find)
 		require.ErrorContains(t, err, c.want)
 	}
+}
+
+func TestAnInterruptedSweepIsMissingSeeds(t *testing.T) {
+	var r Results
+	require.NoError(t, r.Add(run(t, "raft/deposed", seeds.Ranges{{First: 1, Last: 3}})))
+	require.Empty(t, r.Missing(), "files of earlier versions name no sweep")
+	r.Expect(Sweep{Scenarios: []string{"raft/deposed"}, Seeds: "1-3", Parts: 1})
+	require.Empty(t, r.Missing())
+	r.Expect(Sweep{Scenarios: []string{"raft/deposed"}, Seeds: "1-5", Parts: 1})
+	r.Expect(Sweep{Scenarios: []string{"raft/kv", "raft/deposed"}, Seeds: "1-2", Parts: 1})
+	require.Equal(t, []string{"seeds 4-5 of raft/deposed", "seeds 1-2 of raft/kv"}, r.Missing())
+}
+
+func TestRefines(t *testing.T) {
+	const property, panics = `always "right"`, `always "no panic": index # out of range`
+	require.True(t, Refines(property, property))
+	require.True(t, Refines(property+": G1a", property))
+	require.True(t, Refines(panics+" in raft.step", panics))
+	require.False(t, Refines(property, property+": G1a"))
+	require.False(t, Refines(property+": G-single", property+": G"))
+	require.False(t, Refines("", property))
 }
