@@ -354,6 +354,7 @@ type resultJSON struct {
 	Verdict  string     `json:"verdict"`
 	Property string     `json:"property"` // that was violated or is undecided, with its quantifier; else empty
 	Detail   string     `json:"detail,omitempty"`
+	Symptom  string     `json:"symptom,omitempty"`
 	Stack    string     `json:"stack,omitempty"`
 	Step     uint64     `json:"step"` // of the violation; 0 if there is none
 	At       clock.Time `json:"at_ns,omitempty"`
@@ -367,7 +368,7 @@ type resultJSON struct {
 func newResultJSON(r *harness.Result) resultJSON {
 	j := resultJSON{
 		Scenario: r.Scenario, Seed: strconv.FormatUint(r.Plan.Seed, 10), Verdict: r.Verdict.String(), Property: r.Property, Detail: r.Detail, Stack: r.Stack,
-		Step: r.Step, At: r.At, Steps: r.Steps, Virtual: time.Duration(r.Virtual).Seconds(), Hash: hashText(r.Hash),
+		Symptom: r.Symptom, Step: r.Step, At: r.At, Steps: r.Steps, Virtual: time.Duration(r.Virtual).Seconds(), Hash: hashText(r.Hash),
 	}
 	if r.DeepHash != 0 {
 		j.DeepHash = hashText(r.DeepHash)

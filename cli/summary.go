@@ -62,7 +62,7 @@ func (s *sweep) printSeeds() error {
 		floors := len(p.Scenario.Floors)
 		can := len(p.Coverage())
 		t.add(append(one.row(p.Scenario.Name), ratio(held, all), ratio(floors-len(p.BelowFloor()), floors),
-			ratio(can-len(p.Uncovered()), can), p.outcome())...)
+			ratio(can-len(p.Uncovered()), can), p.qualifiedOutcome())...)
 	}
 	if len(s.parts) > 1 {
 		t.add(sum.row("all")...)
@@ -90,6 +90,11 @@ func (p *part) outcome() string {
 	if n := len(p.Missing()); n > 0 {
 		words = append(words, fmt.Sprintf("FAILED: %d never held", n))
 	}
+	for _, r := range p.Remarks() {
+		if r.Fails {
+			words = append(words, "FAILED: "+r.Summary)
+		}
+	}
 	switch {
 	case p.Scenario.Anomaly == "":
 	case p.Invalid > 0:
@@ -103,6 +108,17 @@ func (p *part) outcome() string {
 		return "as expected"
 	}
 	return strings.Join(words, ", ")
+}
+
+// qualifiedOutcome adds the remarks that do not fail the sweep, which a reader of the verdict should not miss.
+func (p *part) qualifiedOutcome() string {
+	text := p.outcome()
+	for _, r := range p.Remarks() {
+		if !r.Fails {
+			text += "; " + r.Summary
+		}
+	}
+	return text
 }
 
 // headlines are the counts that a sweep of several scenarios prints, with their columns.
@@ -182,6 +198,9 @@ func (s *sweep) printRemarks() error {
 		if p.Unknown > 0 {
 			lines = append(lines, fmt.Sprintf("unknown: %s could not decide %s", name, countOf(p.Unknown, p.Seeds)))
 		}
+		for _, r := range p.Remarks() {
+			lines = append(lines, remarkText(name, r))
+		}
 		for _, property := range p.Missing() {
 			lines = append(lines, fmt.Sprintf("never: %s has not shown %s in %d seeds", name, property, p.Seeds))
 		}
@@ -202,6 +221,15 @@ func (s *sweep) printRemarks() error {
 	}
 	_, err := fmt.Fprintf(s.stdout, "\n%s\n", strings.Join(lines, "\n"))
 	return err
+}
+
+// remarkText formats a remark on a scenario.
+func remarkText(scenario string, r harness.Remark) string {
+	label := "note"
+	if r.Fails {
+		label = "not a pass"
+	}
+	return harness.Printable(fmt.Sprintf("%s: %s: %s", label, scenario, strings.ReplaceAll(r.Detail, "\n", "\n  ")))
 }
 
 // printNext ends a sweep by time, which is how most people begin, with a command that shows more: of the first failure, or

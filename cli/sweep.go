@@ -45,7 +45,8 @@ matches: all seeds before it are run, and those behind it count for nothing, wha
 --part 3/16 runs the third of sixteen parts of the seeds; with --for it takes seeds that no other part has. --tally keeps what
 came of it in a file, and merge makes one sweep of such files.
 
-Runs that failed alike are one finding. The one with the smallest seed is repeated, shown, and kept in the --findings
+Runs with the same signature are one finding: they violate the same property, and show the same anomaly kind, panic site or
+error line. The one with the smallest seed is repeated, shown, and kept in the --findings
 folder with its plan, its trace, a page that shows it and the commands that repeat it; a folder that stays empty is removed. At the end of
 each scenario its first seed is run again, in a process that has run all the others since, and must be the same run.
 
@@ -232,7 +233,7 @@ func (s *sweep) sweepOne(ctx context.Context, scenario *harness.Scenario, share 
 			if r.Seed == first {
 				one = r
 			}
-			if !r.Expected {
+			if !r.Expected && r.Err == nil {
 				p.failed.Add(1)
 				s.folder.found(s.app, r)
 			}
@@ -240,10 +241,14 @@ func (s *sweep) sweepOne(ctx context.Context, scenario *harness.Scenario, share 
 	}
 	if s.until != nil {
 		options.Until = func(r *harness.Result) bool {
-			return r.Verdict != checkers.Valid && s.until.MatchString(r.Signature())
+			// An expression that is anchored to the end of a property matches whatever its symptom.
+			return r.Verdict != checkers.Valid && (s.until.MatchString(r.Signature()) || s.until.MatchString(r.Property))
 		}
 	}
 	tally := scenario.Sweep(ctx, options)
+	if tally.Err != nil {
+		return nil, tally.Err
+	}
 	part := &part{Tally: tally, wall: time.Since(start), seeds: s.seeds.Head(ran)}
 	if s.seeds == nil {
 		part.seeds = seeds.Ranges{{First: first, Last: first + ran - 1}}

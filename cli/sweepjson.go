@@ -5,6 +5,7 @@ import (
 	"runtime/metrics"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
 )
 
 // sweepJSON is a sweep as JSON.
@@ -42,6 +43,7 @@ type partJSON struct {
 	Sometimes     map[string]propertyJSON `json:"sometimes"`
 	Properties    map[string]propertyJSON `json:"properties"` // always and eventually; the quantifier is part of the name
 	Never         []string                `json:"never"`      // properties of which nothing was seen, in a sweep of at least 200 seeds
+	Remarks       []harness.Remark        `json:"remarks"`
 	Floors        []reachedJSON           `json:"floors"`
 	Coverage      map[string]coveredJSON  `json:"coverage"`      // what can come
 	Uncovered     []string                `json:"uncovered"`     // what of that never came
@@ -120,7 +122,7 @@ func (p *part) json() partJSON {
 		Scenario: p.Scenario.Name, Outcome: p.outcome(), totalsJSON: p.totals().json(),
 		Contents: map[string]countJSON{}, Sometimes: map[string]propertyJSON{}, Properties: map[string]propertyJSON{},
 		Never: append([]string{}, p.Missing()...), Floors: []reachedJSON{}, Deterministic: p.divergence == "", Divergence: p.divergence,
-		Coverage: map[string]coveredJSON{}, Uncovered: append([]string{}, p.Uncovered()...),
+		Coverage: map[string]coveredJSON{}, Uncovered: append([]string{}, p.Uncovered()...), Remarks: append([]harness.Remark{}, p.Remarks()...),
 	}
 	for _, name := range p.Counts() {
 		j.Contents[name] = countJSON{p.Total(name), p.Median(name)}

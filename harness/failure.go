@@ -106,6 +106,9 @@ func (s *Scenario) record(p nemesis.Plan, o Options, w io.Writer, h *hashing) (*
 		}
 	}
 	r := s.Run(p, o)
+	if r.Err != nil {
+		return nil, r.Err
+	}
 	outcome := trace.Outcome{
 		Virtual: r.Virtual, Hash: r.Hash, DeepHash: r.DeepHash, Verdict: r.Line(), Property: r.Property, Detail: r.Detail, Step: r.Step, Node: r.Node,
 	}

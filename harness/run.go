@@ -34,6 +34,8 @@ type Run struct {
 	over      bool              // the run has ended: what is found now is not found at a step
 	panicked  *sim.Violation    // in Build or Judge
 	watch     *Watch            // may be nil
+	diagnosis Diagnosis         // of the violation
+	err       error             // see Abort
 }
 
 // Options are how a run is run. None changes its steps.
@@ -60,6 +62,7 @@ type Result struct {
 	Verdict  checkers.Verdict
 	Property string // that was violated, or is undecided; with its quantifier
 	Detail   string
+	Symptom  string     // tells failures of one property apart: an anomaly kind, a panic site, an error line; may be empty
 	Stack    string     // of a panic
 	Step     uint64     // of the violation; 0 if there is none, or it was found when the run was over
 	At       clock.Time // of that step
@@ -77,6 +80,8 @@ type Result struct {
 	// Expected is what the scenario expects: valid, or for a demonstration either valid or its anomaly.
 	Expected bool
 	Stopped  bool // by Options.UntilStep: the verdict is of what was seen so far
+	// Err is set if the run was aborted because the scenario is misconfigured; see Run.Abort. The verdict is then Unknown.
+	Err error
 
 	maxSteps uint64 // as in Options
 }
@@ -339,6 +344,7 @@ func (r *Run) result(stopped bool) Result {
 	if res.Verdict == checkers.Invalid && res.Property == verdict.Property {
 		res.Ops = verdict.Witnesses()
 	}
+	r.diagnose(&res, verdict)
 	if stopped && res.Verdict == checkers.Unknown {
 		res.Verdict, res.Property, res.Detail = checkers.Valid, "", ""
 	}
@@ -348,5 +354,8 @@ func (r *Run) result(stopped bool) Result {
 	}
 	res.Expected = res.Verdict == checkers.Valid ||
 		res.Verdict == checkers.Invalid && r.Scenario.Anomaly != "" && res.Property == r.Scenario.Anomaly
+	if r.err != nil {
+		res.becomeAborted(r.err)
+	}
 	return res
 }

@@ -243,7 +243,7 @@ func TestJudgePanics(t *testing.T) {
 	f := confirm(t, s, toyPlan(s, 0))
 	require.Nil(t, f.Divergence)
 	require.Equal(t, `invalid always "no panic": runtime error: index out of range [7] with length 0`, f.First.Line())
-	require.Equal(t, `always "no panic": runtime error: index out of range [#] with length #`, f.First.Signature())
+	require.Equal(t, `always "no panic": runtime error: index out of range [#] with length # in harness_test.TestJudgePanics.func2`, f.First.Signature())
 	require.Zero(t, f.First.Step)
 	require.Contains(t, failureText(t, f), "TestJudgePanics.func")
 }

@@ -80,6 +80,29 @@ type Scenario struct {
 	// Floors are the medians over seeds that a sweep of a good scenario reaches, so that nothing passes because nothing
 	// happened.
 	Floors []Floor
+
+	// Tripwires are properties, as checkers.Property prints them, that are checked only when something has gone wrong, such as
+	// a forbidden log line. Unlike any other property, they do not fail a sweep that never checked them.
+	Tripwires []string
+
+	// Review qualifies the verdict of a sweep, for example if its runs exercised nothing. It must depend on the tally alone, so
+	// that merged sweeps get the same remarks. Nil: there are none.
+	Review func(t *Tally) []Remark
+}
+
+// Remark is something that a sweep reports beside its verdict.
+type Remark struct {
+	Summary string `json:"summary"` // a few words
+	Detail  string `json:"detail"`  // what was observed, and what to do about it; may have several lines
+	Fails   bool   `json:"fails"`   // the sweep is not as expected
+}
+
+// Remarks returns those of the scenario's Review.
+func (t *Tally) Remarks() []Remark {
+	if t.Scenario.Review == nil || t.Seeds == 0 {
+		return nil
+	}
+	return t.Scenario.Review(t)
 }
 
 // Floor is a lower bound for the median of a count over the seeds of a sweep.
@@ -156,13 +179,14 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 	return nil, fmt.Errorf("unknown scenario %q: there are %s", base, cmp.Or(strings.Join(known, ", "), "none"))
 }
 
-// OpenFiles has names that end in .yaml or .yml be those of files, which open makes scenarios of.
+// OpenFiles has names that end in .yaml or .yml, in any case, be those of files, which open makes scenarios of.
 func (r *Registry) OpenFiles(open func(file string) (*Scenario, error)) {
 	r.open, r.files = open, map[string]*Scenario{}
 }
 
 // IsFile reports whether a scenario of this name would be described by a file: see Registry.OpenFiles.
 func IsFile(name string) bool {
+	name = strings.ToLower(name)
 	return strings.HasSuffix(name, ".yaml") || strings.HasSuffix(name, ".yml")
 }
 

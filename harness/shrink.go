@@ -48,6 +48,9 @@ func (s *Shrunk) Plan() *nemesis.Plan { return &s.Failure.First.Plan }
 // the run and the budget only. When ctx ends it returns the best until then. The error is that of a run that did not violate
 // anything.
 func (s *Scenario) Shrink(ctx context.Context, first *Result, o ShrinkOptions) (*Shrunk, error) {
+	if first.Err != nil {
+		return nil, first.Err
+	}
 	if first.Verdict != checkers.Invalid {
 		return nil, fmt.Errorf("nothing to shrink: %s seed=%d is %s", s.Name, first.Plan.Seed, first.Verdict)
 	}

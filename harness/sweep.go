@@ -45,14 +45,17 @@ type Tally struct {
 	Steps    int64
 	Checks   checkers.Sweep
 	Findings []Finding // by signature
+	// Err is the Result.Err of the smallest seed that has one. Such a run ends the sweep, and is no finding.
+	Err error
 
+	errSeed uint64
 	counts  map[string]*Distribution
 	covered []Covered // by name
 }
 
 // Finding is one way in which runs failed.
 type Finding struct {
-	Signature string // what they have in common: the property, or for a panic its text without numbers
+	Signature string // see Result.Signature
 	Verdict   checkers.Verdict
 	Expected  bool // the anomaly of a demonstration
 	Runs      int64
@@ -118,6 +121,9 @@ func (s *Scenario) Sweep(ctx context.Context, o SweepOptions) *Tally {
 				}
 				r := s.Watched(s.Plan(seed), Options{MaxSteps: o.MaxSteps}, o.Watchdog)
 				take(t, place, &r)
+				if r.Err != nil {
+					ended.Store(true)
+				}
 			}
 		})
 	}
@@ -179,7 +185,8 @@ func (t *Tally) add(r *Result) {
 	for _, c := range r.Coverage {
 		t.cover(Covered{c.Name, c.N, min(c.N, 1)})
 	}
-	if r.Verdict != checkers.Valid {
+	t.keepErr(r.Seed, r.Err)
+	if r.Verdict != checkers.Valid && r.Err == nil {
 		t.find(Finding{Signature: r.Signature(), Verdict: r.Verdict, Expected: r.Expected, Runs: 1, Seeds: []uint64{r.Seed}})
 	}
 }
@@ -201,6 +208,13 @@ func (t *Tally) Merge(o *Tally) {
 	}
 	for _, f := range o.Findings {
 		t.find(f)
+	}
+	t.keepErr(o.errSeed, o.Err)
+}
+
+func (t *Tally) keepErr(seed uint64, err error) {
+	if err != nil && (t.Err == nil || seed < t.errSeed) {
+		t.Err, t.errSeed = err, seed
 	}
 }
 
@@ -276,46 +290,18 @@ func (t *Tally) Missing() []string {
 	if t.Scenario.Anomaly != "" {
 		return nil
 	}
-	missing := t.Checks.Missing(MinSeeds)
+	missing := slices.DeleteFunc(t.Checks.Missing(MinSeeds), func(p string) bool { return slices.Contains(t.Scenario.Tripwires, p) })
 	if t.Seeds >= MinSeeds {
 		missing = append(missing, t.aimless()...)
 	}
 	return missing
 }
 
-// AsExpected reports whether the sweep shows what its scenario expects: every run is, nothing is missing, and a
+// AsExpected reports whether the sweep shows what its scenario expects: every run is, nothing is missing, no remark fails it, and a
 // demonstration has shown its anomaly if the sweep is large enough.
 func (t *Tally) AsExpected() bool {
-	if t.Expected != t.Seeds || len(t.Missing()) > 0 {
+	if t.Expected != t.Seeds || len(t.Missing()) > 0 || slices.ContainsFunc(t.Remarks(), func(r Remark) bool { return r.Fails }) {
 		return false
 	}
 	return t.Scenario.Anomaly == "" || t.Seeds < MinSeeds || t.Invalid > 0
-}
-
-// Signature is what runs that failed alike have in common.
-func (r *Result) Signature() string {
-	sig := r.Property
-	if r.Stack != "" {
-		sig += ": " + withoutNumbers(r.Detail)
-	}
-	if r.Verdict == checkers.Unknown {
-		sig = "unknown: " + cmp.Or(sig, r.Detail)
-	}
-	return sig
-}
-
-// withoutNumbers replaces each run of digits by #, so that texts which differ only in values become one.
-func withoutNumbers(text string) string {
-	var b strings.Builder
-	digits := false
-	for _, c := range text {
-		if digit := c >= '0' && c <= '9'; !digit {
-			b.WriteRune(c)
-			digits = false
-		} else if !digits {
-			b.WriteByte('#')
-			digits = true
-		}
-	}
-	return b.String()
 }

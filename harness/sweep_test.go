@@ -131,7 +131,7 @@ func TestSweepTells(t *testing.T) {
 		runs += f.Runs
 	}
 	require.Equal(t, []string{
-		`always "no panic": seed #`, `always "no seed is odd"`, `always "there is one token"`, `unknown: always "decided"`,
+		`always "no panic": seed # in harness_test.varied.func1`, `always "no seed is odd"`, `always "there is one token"`, `unknown: always "decided"`,
 	}, signatures)
 	require.Equal(t, runs, tally.Invalid+tally.Unknown)
 	require.Equal(t, tally.Seeds, tally.Invalid+tally.Unknown+tally.Valid)

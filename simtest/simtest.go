@@ -103,6 +103,16 @@ func Run(t *testing.T, s *harness.Scenario) {
 	next, stop := iter.Pull(what.seeds.All())
 	defer stop()
 	tally := s.Sweep(context.Background(), harness.SweepOptions{Seeds: next, Watchdog: watchdog})
+	if tally.Err != nil {
+		t.Fatal(tally.Err)
+	}
+	for _, r := range tally.Remarks() {
+		if r.Fails {
+			t.Error(r.Detail)
+		} else {
+			t.Log(r.Detail)
+		}
+	}
 	for _, f := range tally.Findings {
 		if f.Expected {
 			continue

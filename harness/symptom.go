@@ -1,0 +1,95 @@
+package harness
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/checkers"
+)
+
+// Diagnosis is what a scenario knows about a violation besides its property and its text.
+type Diagnosis struct {
+	// Symptom distinguishes this failure from others of the same property. It must not contain anything that varies from run to
+	// run of one bug, such as times, values or node names: a sweep reports one finding per symptom, and shrinking preserves it.
+	Symptom string
+	Stack   string // of a program that panicked
+}
+
+// Diagnose attaches a diagnosis to the violation that the caller is about to report. It has no effect after the first violation.
+func (r *Run) Diagnose(d Diagnosis) {
+	if r.World.Violation() == nil {
+		r.diagnosis = d
+	}
+}
+
+// Abort ends the run because the scenario is misconfigured, as when a server's responses do not have the declared form. That is
+// an error, not a finding: see Result.Err. It has no effect after the first violation.
+func (r *Run) Abort(err error) {
+	if r.World.Violation() == nil {
+		r.err = err
+		r.World.Fail("the scenario is configured correctly", err.Error())
+	}
+}
+
+func (r *Result) becomeAborted(err error) {
+	r.Err = fmt.Errorf("%w (seed %d)", err, r.Seed)
+	r.Verdict, r.Expected, r.Property, r.Symptom, r.Detail = checkers.Unknown, false, "", "", Printable(err.Error())
+}
+
+// diagnose fills in the symptom of a violation. checked is the joined result of the run's checks.
+func (r *Run) diagnose(res *Result, checked checkers.Result) {
+	switch {
+	case res.Verdict != checkers.Invalid:
+	case res.Stack != "": // the model itself has panicked
+		res.Symptom = withoutNumbers(Printable(res.Detail)) + " in " + panicSite(res.Stack)
+	case r.diagnosis != Diagnosis{}:
+		res.Symptom, res.Stack = Printable(r.diagnosis.Symptom), Printable(r.diagnosis.Stack)
+	case res.Property == checked.Property && checked.Anomaly != "not linearizable": // which only repeats the property
+		res.Symptom = checked.Anomaly
+	}
+}
+
+// Signature identifies a way to fail: the violated property, followed by the symptom if there is one. A sweep reports runs with
+// the same signature as one finding.
+func (r *Result) Signature() string {
+	sig := r.Property
+	switch {
+	case r.Symptom != "":
+		sig += ": " + r.Symptom
+	case r.Stack != "":
+		sig += ": " + withoutNumbers(r.Detail)
+	}
+	if r.Verdict == checkers.Unknown {
+		sig = "unknown: " + cmp.Or(sig, r.Detail)
+	}
+	return sig
+}
+
+// panicSite is the innermost function of a panic's stack that does not belong to the runtime.
+func panicSite(stack string) string {
+	for line := range strings.Lines(handlerStack(stack)) {
+		end := strings.LastIndexByte(line, '(')
+		if end > 0 && !strings.HasPrefix(line, "\t") && !strings.HasPrefix(line, "runtime.") && !strings.HasPrefix(line, "internal/") {
+			return path.Base(line[:end])
+		}
+	}
+	return "the runtime"
+}
+
+// withoutNumbers replaces each run of digits by #, so that texts which differ only in values become one.
+func withoutNumbers(text string) string {
+	var b strings.Builder
+	digits := false
+	for _, c := range text {
+		if digit := c >= '0' && c <= '9'; !digit {
+			b.WriteRune(c)
+			digits = false
+		} else if !digits {
+			b.WriteByte('#')
+			digits = true
+		}
+	}
+	return b.String()
+}
