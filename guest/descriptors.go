@@ -153,7 +153,10 @@ func (l listener) readable() bool { return l.Pending() > 0 }
 func (l listener) close()         { l.Close() }
 
 // datagrams is a socket of UDP. Reading and writing are for those that talk to one address.
-type datagrams struct{ *udp.Socket }
+type datagrams struct {
+	*udp.Socket
+	process *process
+}
 
 func (d datagrams) kind() byte     { return datagramSocket }
 func (d datagrams) readable() bool { return d.Readable() }
@@ -161,8 +164,16 @@ func (d datagrams) writable() bool { return true }
 func (d datagrams) close()         { d.Close() }
 
 func (d datagrams) read(b []byte) (int, error) {
-	n, _, err := d.Receive(b)
+	n, _, err := d.receive(b)
 	return n, err
+}
+
+func (d datagrams) receive(b []byte) (int, udp.Addr, error) {
+	n, from, err := d.Receive(b)
+	if peer, unknown := d.process.Find(from.Host); err == nil && unknown == nil {
+		d.process.noteContact(peer)
+	}
+	return n, from, err
 }
 
 func (d datagrams) write(b []byte) (int, error) {

@@ -16,7 +16,10 @@ var nodeCalls = []definition{
 		if err != nil {
 			return err
 		}
-		return s.Connected()
+		if err = s.Connected(); err == nil {
+			c.noteContact(s.Remote().Node)
+		}
+		return err
 	}},
 	{"net_addrs", "II", addresses},
 	{"udp_open", "IIII", openDatagrams},

@@ -32,6 +32,8 @@ type Options struct {
 	LyingSync bool
 	// Line is told of each line that the program prints; nil: nobody. All lines are in a recording of the run.
 	Line func(env sim.Env, line string)
+	// Contact is told when the program has connected to another node, or has received a datagram from one; nil: nobody.
+	Contact func(peer sim.NodeID)
 	// Assert is told of each line that the program writes to AssertFile; nil: there is no such file.
 	Assert func(env sim.Env, line string)
 	// Console, if set, makes what each machine's program talks to over its standard input and output. Without one, the input is empty, and

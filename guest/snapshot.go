@@ -36,6 +36,7 @@ type snapshot struct {
 	globals []uint64
 	asserts int      // how often it has AssertFile open, and nothing else
 	said    []string // to that
+	printed []string // lines of output
 	err     error    // why there is none
 }
 
@@ -80,6 +81,8 @@ func (p *Program) freeze(s *snapshot, o *Options, name, key string) (err error) 
 	defer w.Close()
 	err = errLooked // if it waits for ever
 	own := *o
+	// The snapshot is shared, so the run that happens to make it must see no more of it than any other.
+	own.Line = func(_ sim.Env, line string) { s.printed = append(s.printed, line) }
 	if o.Assert != nil {
 		own.Assert = func(_ sim.Env, line string) { s.said = append(s.said, line) }
 	}
@@ -126,6 +129,9 @@ func (g *process) resume(s *snapshot) error {
 	}
 	for range s.asserts {
 		g.descriptors = append(g.descriptors, newAsserting(g))
+	}
+	for _, line := range s.printed {
+		g.say(line)
 	}
 	for _, line := range s.said {
 		g.options.Assert(g.Env, line)

@@ -6,6 +6,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/guest/udp"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 func listen(c call) error {
@@ -87,7 +88,7 @@ func openDatagrams(c call) error {
 	if err != nil {
 		return err
 	}
-	c.put32(2, c.open(datagrams{s}))
+	c.put32(2, c.open(datagrams{s, c.process}))
 	c.put32(3, uint32(s.Local().Port))
 	return nil
 }
@@ -126,13 +127,19 @@ func receiveDatagram(c call) error {
 	if err != nil {
 		return err
 	}
-	n, from, err := s.Receive(c.bytes(1))
+	n, from, err := s.receive(c.bytes(1))
 	if err != nil {
 		return err
 	}
 	c.putAddress(3, 0, from)
 	c.memory.write32(c.number(3)+8, uint32(n))
 	return nil
+}
+
+func (g *process) noteContact(peer sim.NodeID) {
+	if g.options.Contact != nil && peer != g.ID() {
+		g.options.Contact(peer)
+	}
 }
 
 // A Unix socket is a file, and a listener that only this machine can find. Once the program has ended, the file leads nowhere.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,10 +22,16 @@ type client struct {
 	*tcp.Client
 	p       *sim.Proc
 	world   *World
+	run     *harness.Run
+	contact func(a, b sim.NodeID) // see World.watchContacts
+	swapped func()                // counts a cas that succeeded
 	server  sim.NodeID
 	timeout time.Duration
-	told    string // by the latest server that did not do what it was asked
-	served  bool   // since all faults are over
+	told    []string // the latest response or error of each server
+	served  bool     // since all faults are over
+
+	deadEnds map[route]bool // the latest attempt was redirected to nowhere
+	probing  bool           // it is served, and waits for the current server to stop doing so
 }
 
 // Client is one that is written in Go, for tests: see Clients.Body. It speaks TCP, and HTTP by Do, and waits by the methods of its
@@ -39,13 +45,18 @@ type Client struct {
 }
 
 // addClients adds the plan's clients, and returns the wait until all are served.
-func (w *World) addClients(r *harness.Run) harness.Progress {
+func (w *World) addClients(r *harness.Run, contact func(a, b sim.NodeID)) harness.Progress {
 	clients := make([]*client, r.Plan.Clients)
+	var swapped func()
+	if _, ok := w.Clients.Operations["cas"]; ok {
+		swapped = r.Situation(casSwaps)
+	}
 	r.AddClients(func(number int, ops []nemesis.Op) sim.Node {
 		return sim.Spawn(func(p *sim.Proc) {
 			c := &client{
 				Client: tcp.NewClient(p), p: p, world: w, timeout: cmp.Or(w.Clients.Timeout, 5*time.Second),
-				server: sim.NodeID(1 + (number-1)%len(w.Nodes)), told: "nothing",
+				server: sim.NodeID(1 + (number-1)%len(w.Nodes)), told: make([]string, len(w.Nodes)),
+				run: r, contact: contact, swapped: swapped, deadEnds: map[route]bool{},
 			}
 			clients[number-1] = c
 			if w.Clients.Body != nil {
@@ -76,12 +87,24 @@ func (w *World) addClients(r *harness.Run) harness.Progress {
 		Waiting: func() string {
 			for i, c := range clients {
 				if c != nil && !c.served {
-					return fmt.Sprintf("c%d asks in vain: %s told it %s", i+1, r.Name(c.server), c.told)
+					r.Diagnose(c.diagnosis())
+					return fmt.Sprintf("c%d is not served: %s", i+1, c.describeResponses())
 				}
 			}
 			return ""
 		},
 	}
+}
+
+// describeResponses lists what the client last got from each server.
+func (c *client) describeResponses() string {
+	var list []string
+	for i, told := range c.told {
+		if id := sim.NodeID(i + 1); told != "" && (!c.probing || id == c.server) {
+			list = append(list, fmt.Sprintf("from %s it gets %s", c.run.Name(id), excerpt(told)))
+		}
+	}
+	return cmp.Or(strings.Join(list, "; "), "it has no response yet")
 }
 
 func (c *client) waitFor(t time.Duration) {
@@ -98,12 +121,12 @@ func (c *client) finish(number int, ops []nemesis.Op) {
 		key = ops[0].Key
 	}
 	last := 1_000_000 * number // no operation of the plan has such a value
+	newOp := func(kind string) nemesis.Op {
+		last++
+		return nemesis.Op{Client: number, Kind: kind, Key: key, Value: fmt.Sprintf("v%d", last), Arg: "nothing"}
+	}
 	for _, kind := range slices.Sorted(maps.Keys(c.world.Clients.Operations)) {
-		for {
-			last++
-			if c.do(nemesis.Op{Client: number, Kind: kind, Key: key, Value: fmt.Sprintf("v%d", last), Arg: "nothing"}, forGood) {
-				break
-			}
+		for !c.do(newOp(kind), forGood) {
 			c.moveOn() // a server that stays cut off may take each write, and never learn what became of it
 		}
 	}
@@ -119,7 +142,22 @@ func (c *client) finish(number int, ops []nemesis.Op) {
 			}
 		}
 	}
+	c.probeDeadEnds(newOp)
 	c.served = true
+}
+
+// probeDeadEnds retries at each server that has redirected to nowhere, until it no longer does. Other servers may hide such a
+// server from this client, but not from one that knows only its address.
+func (c *client) probeDeadEnds(newOp func(kind string) nemesis.Op) {
+	c.probing = true
+	for _, c.server = range c.run.Core() {
+		for _, kind := range slices.Sorted(maps.Keys(c.world.Clients.Operations)) {
+			for c.deadEnds[route{c.server, kind}] {
+				c.Sleep(time.Second)
+				c.do(newOp(kind), 0)
+			}
+		}
+	}
 }
 
 // forGood is a deadline that does not come.
@@ -133,7 +171,10 @@ func (c *client) do(op nemesis.Op, until time.Duration) bool {
 	kind := c.world.Clients.model().operation(op.Kind)
 	o := c.p.Op(kind.input(op))
 	for {
-		a, effect := c.ask(kind, op)
+		a, effect := c.sendRequest(kind, op)
+		if effect == done && kind.Arg != nil && a.found {
+			c.swapped()
+		}
 		switch {
 		case effect == done && kind.output == nil:
 			o.OK(nil)
@@ -166,64 +207,80 @@ const (
 	done
 )
 
-// ask sends one request, and makes sense of the answer.
-func (c *client) ask(kind *operation, op nemesis.Op) (a answer, e effect) {
+// sendRequest makes one attempt at an operation, and interprets the response.
+func (c *client) sendRequest(kind *operation, op nemesis.Op) (answer, effect) {
 	request := c.world.Clients.Operations[op.Kind]
-	r, err := request.make(c.world.Nodes[c.server-1].Name, kind, op)
+	r, err := request.build(c.world.Nodes[c.server-1].Name, kind, op)
 	if err != nil {
-		panic(fmt.Sprintf("world: %s: %v", op.Kind, err))
+		panic(fmt.Sprintf("world: %s: %v", op.Kind, err)) // Check has built one
 	}
-	response, err := c.Do(c.server, c.world.Clients.Port, r, c.timeout)
+	response, err := c.followRedirects(r, kind.reads)
+	c.noteDeadEnd(op.Kind, err)
 	if err != nil {
-		c.told = err.Error()
+		c.told[c.server-1] = err.Error()
 		if errors.Is(err, tcp.ErrNotSent) {
-			return a, none
+			return answer{}, none
 		}
-		return a, unknown
+		return answer{}, unknown
 	}
 	absent := c.world.Clients.Absent
 	if absent == nil {
 		absent = Statuses{http.StatusNotFound}
 	}
-	c.told = fmt.Sprintf("%d %s", response.Status, strings.TrimSpace(string(response.Body)))
+	body := strings.TrimSpace(string(response.Body))
+	c.told[c.server-1] = fmt.Sprintf("%d %s", response.Status, body)
 	switch status := response.Status; {
+	case status >= 200 && status < 300 && !kind.reads:
+		return answer{found: true}, done
 	case status >= 200 && status < 300:
-		value, ok := request.value(op, string(response.Body))
-		if kind.reads && !ok {
+		a, err := request.parse(kind, op.Key, body)
+		if err != nil {
+			c.run.Abort(c.world.errorAt("clients.operations."+op.Kind+".answer", "the response to %s %s was %d %s, which %v; "+
+				`say where the value is, for example: answer: {json: value}, or answer: {regexp: 'value=(\w*)'}`,
+				r.Method, r.URL.RequestURI(), status, excerpt(body), err))
 			return a, unknown
 		}
-		return answer{value, true}, done
-	case kind.finds && slices.Contains(absent, status):
 		return a, done
+	case kind.finds && slices.Contains(absent, status):
+		return answer{}, done
 	case slices.Contains(c.world.Clients.Refused, status):
-		return a, none
+		return answer{}, none
 	}
-	return a, unknown
+	c.run.Contents.Add(unknownStatus+strconv.Itoa(response.Status), 1)
+	return answer{}, unknown
 }
 
-// make fills in what an operation asks for.
-func (q Request) make(host string, kind *operation, op nemesis.Op) (*http.Request, error) {
-	fill := strings.NewReplacer("{key}", op.Key, "{value}", op.Value, "{old}", op.Arg)
-	inPath := strings.NewReplacer("{key}", url.PathEscape(op.Key), "{value}", url.QueryEscape(op.Value), "{old}", url.QueryEscape(op.Arg))
-	body := q.Body
-	if body == "" && kind.Value && !strings.Contains(q.Path, "{value}") {
-		body = "{value}"
+// excerpt is the beginning of a body, on one line.
+func excerpt(body string) string {
+	const most = 200
+	if body = strings.Join(strings.Fields(body), " "); len(body) > most {
+		body = strings.ToValidUTF8(body[:most], "") + "…"
 	}
-	r, err := http.NewRequest(q.Method, "http://"+host+inPath.Replace(q.Path), strings.NewReader(fill.Replace(body)))
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range slices.Sorted(maps.Keys(q.Header)) {
-		r.Header.Set(name, fill.Replace(q.Header[name]))
-	}
-	return r, nil
+	return harness.Printable(body)
 }
 
-// value is what an answer says that a key holds.
-func (q Request) value(op nemesis.Op, body string) (value string, ok bool) {
-	before, after, _ := strings.Cut(strings.ReplaceAll(cmp.Or(q.Answer, "{value}"), "{key}", op.Key), "{value}")
-	body = strings.TrimSpace(body)
-	body, starts := strings.CutPrefix(body, before)
-	body, ends := strings.CutSuffix(body, after)
-	return body, starts && ends
+// route is a kind of operation at one server.
+type route struct {
+	server sim.NodeID
+	kind   string
+}
+
+// noteDeadEnd remembers whether the current server has redirected an operation to nowhere. A node outside the plan's core may stay
+// broken, so a redirect from or to such a node proves nothing.
+func (c *client) noteDeadEnd(kind string, err error) {
+	var d *deadEnd
+	inCore := func(id sim.NodeID) bool { return slices.Contains(c.run.Core(), id) }
+	c.deadEnds[route{c.server, kind}] = errors.As(err, &d) && inCore(c.server) && (d.target == sim.Nobody || inCore(d.target))
+}
+
+// diagnosis sums up the latest responses of the servers that must be healthy: which one the client tried last is chance.
+func (c *client) diagnosis() harness.Diagnosis {
+	var symptoms []string
+	for _, id := range c.run.Core() {
+		if told := c.told[id-1]; told != "" && (!c.probing || id == c.server) {
+			symptoms = append(symptoms, symptomOf(told))
+		}
+	}
+	slices.Sort(symptoms)
+	return harness.Diagnosis{Symptom: strings.Join(slices.Compact(symptoms), " | ")}
 }

@@ -28,6 +28,19 @@ type operation struct {
 	output func(op nemesis.Op, a answer) any // nil: it says nothing but that it is done
 	reads  bool                              // it changes nothing, so it may be asked for again
 	finds  bool                              // it may find that something is not there
+	fits   func(text string) error           // of a read: a value in a response has the expected format
+}
+
+// placeholders are those that the operation's request can use.
+func (o *operation) placeholders() []string {
+	list := []string{"{key}"}
+	if o.Value {
+		list = append(list, "{value}")
+	}
+	if o.Arg != nil {
+		list = append(list, "{old}")
+	}
+	return list
 }
 
 // answer is what a server said.
@@ -39,7 +52,7 @@ type answer struct {
 var models = []model{
 	{name: "keys", linear: checkers.KVModel, operations: []operation{
 		{
-			OpKind: nemesis.OpKind{Kind: "get", Weight: 4, Key: true}, reads: true, finds: true,
+			OpKind: nemesis.OpKind{Kind: "get", Weight: 4, Key: true}, reads: true, finds: true, fits: fitsValue,
 			input:  func(op nemesis.Op) any { return checkers.Get{Key: op.Key} },
 			output: func(_ nemesis.Op, a answer) any { return checkers.Value{Text: a.text, Found: a.found} },
 		}, {
@@ -64,7 +77,7 @@ var models = []model{
 				return checkers.Txn{checkers.ListAppend{Key: op.Key, Element: number(op.Value)}}
 			},
 		}, {
-			OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, reads: true, finds: true,
+			OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, reads: true, finds: true, fits: fitsElements,
 			input: func(op nemesis.Op) any { return checkers.Txn{checkers.ListRead{Key: op.Key}} },
 			output: func(op nemesis.Op, a answer) any {
 				read := checkers.ListRead{Key: op.Key}
@@ -82,7 +95,7 @@ var models = []model{
 			OpKind: nemesis.OpKind{Kind: "add", Weight: 3, Key: true, Value: true},
 			input:  func(op nemesis.Op) any { return checkers.SetAdd{Set: op.Key, Element: op.Value} },
 		}, {
-			OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, reads: true, finds: true,
+			OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, reads: true, finds: true, fits: fitsElements,
 			input:  func(op nemesis.Op) any { return checkers.SetRead{Set: op.Key} },
 			output: func(_ nemesis.Op, a answer) any { return checkers.Elements(elements(a.text)) },
 		},
@@ -94,9 +107,9 @@ var models = []model{
 			OpKind: nemesis.OpKind{Kind: "add", Weight: 3, Key: true},
 			input:  func(op nemesis.Op) any { return checkers.Add{Key: op.Key, Delta: 1} },
 		}, {
-			OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, reads: true, finds: true,
+			OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, reads: true, finds: true, fits: fitsNumber,
 			input:  func(op nemesis.Op) any { return checkers.Total{Key: op.Key} },
-			output: func(_ nemesis.Op, a answer) any { return checkers.Sum(number(a.text)) },
+			output: func(_ nemesis.Op, a answer) any { return checkers.Sum(number(cmp.Or(a.text, "0"))) },
 		},
 	}},
 }
@@ -109,6 +122,8 @@ func (c Clients) model() *model {
 	}
 	return nil
 }
+
+func modelNames() []string { return names(models, func(m model) string { return m.name }) }
 
 func (m *model) operation(name string) *operation {
 	if i := slices.IndexFunc(m.operations, func(o operation) bool { return o.Kind == name }); i >= 0 {

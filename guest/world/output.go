@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -22,54 +21,124 @@ func (p Printed) FactName() string { return cmp.Or(p.Fact, "Printed") }
 
 func (p Printed) String() string { return p.Line }
 
-// line states what a program has printed, if that means something.
+// line states what a program has printed, if that means something: once for each fact that its rules name.
 func (w *World) line(env sim.Env, line string) {
-	for i := range w.Output {
-		if w.Output[i].Match.MatchString(line) {
-			env.Emit(Printed{w.Output[i].Fact, line})
-			return
-		}
+	for _, fact := range w.factsOf(line) {
+		env.Emit(Printed{fact, line})
 	}
 }
 
-// watchOutput gives nodes the roles that their lines tell of, and checks that no line tells of what must never be.
-func (w *World) watchOutput(r *harness.Run) {
-	never := make([]*checkers.Property, len(w.Output))
-	oneNode := make([]func(id sim.NodeID, line string), len(w.Output))
-	for i, l := range w.Output {
-		if l.OneNode != "" {
-			oneNode[i] = watchOwners(r, l)
-		}
-		if l.Never != "" {
-			never[i] = r.Checks.Always(l.Never)
-			never[i].Hold()
+// factsOf returns the facts of the rules that match a line; if these have none, the empty name.
+func (w *World) factsOf(line string) (facts []string) {
+	matched := false
+	for i := range w.Output {
+		l := &w.Output[i]
+		if (!matched || l.Fact != "") && l.Match.MatchString(line) {
+			if matched = true; l.Fact != "" && !slices.Contains(facts, l.Fact) {
+				facts = append(facts, l.Fact)
+			}
 		}
 	}
-	hasFailed := watchDisks(r)
-	isExcused := func(excuse string, id sim.NodeID) bool {
-		return excuse == "disk" && hasFailed(id) || excuse == "majority" && w.hasMajority(r, id)
+	if matched && facts == nil {
+		return []string{""}
+	}
+	return facts
+}
+
+// tripwires are the properties of never rules: it is normal that no line matches them.
+func (w *World) tripwires() (properties []string) {
+	for _, l := range w.Output {
+		if l.Never != "" {
+			properties = append(properties, (&checkers.Property{Quantifier: checkers.Always, Name: l.Never}).String())
+		}
+	}
+	return properties
+}
+
+// outputRules applies the world's Output to a run. A rule counts only the lines that it matches.
+type outputRules struct {
+	world      *World
+	run        *harness.Run
+	diskFailed func(id sim.NodeID) bool
+
+	// By rule; nil where a rule has no such part.
+	countMatch []func()
+	never      []*checkers.Property
+	oneNode    []func(id sim.NodeID, line string)
+}
+
+// watchOutput gives nodes the roles that their lines tell of, and checks that no line tells of what must never be.
+func (w *World) watchOutput(r *harness.Run) *outputRules {
+	n := len(w.Output)
+	o := &outputRules{w, r, watchDisks(r), make([]func(), n), make([]*checkers.Property, n), make([]func(sim.NodeID, string), n)}
+	for i, l := range w.Output {
+		if l.mustMatch() {
+			o.countMatch[i] = r.Situation(ruleMatches(i, l))
+		}
+		if l.OneNode != "" {
+			o.oneNode[i] = watchOwners(r, l)
+		}
+		if l.Never != "" {
+			o.never[i] = r.Checks.Always(l.Never)
+		}
 	}
 	r.World.Watch(func(s *sim.Step) {
 		said, ok := s.Payload.(Printed)
-		if !ok {
+		if !ok || said.Fact != w.factsOf(said.Line)[0] { // a line with several facts is applied once
 			return
 		}
 		for i, l := range w.Output {
-			if !l.Match.MatchString(said.Line) {
-				continue
-			}
-			if l.Role != "" {
-				r.SetRole(l.Role, s.Node)
-				r.Contents.Add(l.Role+" changes", 1)
-			}
-			if never[i] != nil && !isExcused(l.Excuse, s.Node) {
-				never[i].Check(false, func() string { return fmt.Sprintf("%s printed %q", r.Name(s.Node), said.Line) })
-			}
-			if oneNode[i] != nil {
-				oneNode[i](s.Node, said.Line)
+			if l.Match.MatchString(said.Line) {
+				o.applyRule(i, s.Node, said.Line)
 			}
 		}
 	})
+	return o
+}
+
+func (o *outputRules) applyRule(i int, id sim.NodeID, line string) {
+	l := o.world.Output[i]
+	if l.mustMatch() {
+		o.countMatch[i]()
+	}
+	if l.Role != "" {
+		o.run.SetRole(l.Role, id)
+		o.run.Contents.Add(l.Role+" changes", 1)
+	}
+	if l.Never != "" {
+		o.checkNever(i, id, line)
+	}
+	if l.OneNode != "" {
+		o.oneNode[i](id, line)
+	}
+}
+
+// stackDelay is more virtual time than the runtime takes from the first line of a panic to its exit.
+const stackDelay = 20 * time.Millisecond
+
+func (o *outputRules) checkNever(i int, id sim.NodeID, line string) {
+	report := func() { o.reportLine(i, id, line, harness.Diagnosis{Symptom: symptomOf(line)}) }
+	switch {
+	case o.isExcused(o.world.Output[i].Excuse, id):
+		o.never[i].Hold()
+	case beginsPanic(line) && int(id) <= len(o.world.Nodes):
+		// If the program is about to end, checkPanic reports this first, with the stack.
+		o.run.World.At(o.run.World.Now().Add(stackDelay), report)
+	default:
+		report()
+	}
+}
+
+func (o *outputRules) reportLine(i int, id sim.NodeID, line string, d harness.Diagnosis) {
+	o.run.Diagnose(d)
+	o.never[i].Violatef("%s printed %q", o.run.Name(id), line)
+}
+
+func (o *outputRules) isExcused(excuse string, id sim.NodeID) bool {
+	if int(id) > len(o.world.Nodes) { // no fault strikes the workload
+		return false
+	}
+	return excuse == "disk" && o.diskFailed(id) || excuse == "majority" && o.world.hasMajority(o.run, id)
 }
 
 // watchOwners returns the check of a line that matches l: what its groups hold belongs to the node that was the first to print it.
@@ -80,15 +149,14 @@ func watchOwners(r *harness.Run, l Line) func(id sim.NodeID, line string) {
 	}
 	owners := map[string]owner{}
 	property := r.Checks.Always(l.OneNode)
-	property.Hold()
 	return func(id sim.NodeID, line string) {
 		// A group that took no part is empty, so alternatives with groups of their own can hold the same texts.
 		groups := slices.DeleteFunc(l.Match.FindStringSubmatch(line)[1:], func(text string) bool { return text == "" })
 		texts := strings.Join(groups, "\x00")
 		first, owned := owners[texts]
 		if !owned {
-			owners[texts] = owner{id, line}
-			return
+			first = owner{id, line}
+			owners[texts] = first
 		}
 		property.Check(first.id == id, func() string {
 			return fmt.Sprintf("%s printed %q, and %s printed %q", r.Name(first.id), first.line, r.Name(id), line)
@@ -123,61 +191,4 @@ func watchDisks(r *harness.Run) (hasFailed func(id sim.NodeID) bool) {
 		}
 	})
 	return func(id sim.NodeID) bool { return count(id).errors > booted[id].errors }
-}
-
-// steady is how long a program must have run to count as one that runs: one that ends at once is started again and again.
-const steady = 3 * time.Second
-
-// life is what is known of a node's program.
-type life struct {
-	said  string     // its last line, which tells why it ends if it has not panicked
-	since clock.Time // of the latest start
-	runs  bool
-	ends  int
-	last  guest.Ended
-}
-
-// watchPrograms checks that programs keep to their limits, and returns the wait until all run.
-func watchPrograms(r *harness.Run, lives []life) harness.Progress {
-	limits := r.Checks.Always("programs keep to their limits")
-	r.World.Watch(func(s *sim.Step) {
-		if int(s.Node) > len(lives) {
-			return
-		}
-		l := &lives[s.Node-1]
-		switch f := s.Payload.(type) {
-		case guest.Started:
-			l.since, l.runs = s.At, true
-			limits.Hold()
-		case guest.Ended:
-			l.runs, l.last = false, f
-			l.last.Why = cmp.Or(f.Why, l.said, "it said nothing")
-			l.said = ""
-			l.ends++
-			r.Contents.Add("programs ended", 1)
-			limits.Check(f.Exhausted == "", func() string { return fmt.Sprintf("%s: %s", r.Name(s.Node), f.Why) })
-		}
-	})
-	runs := func(id sim.NodeID) bool {
-		l := &lives[id-1]
-		return l.runs && r.World.Up(id) && r.World.Now().Sub(l.since) >= steady
-	}
-	return harness.Progress{
-		Await: func() (progress uint64, done bool) {
-			for _, id := range r.Core() {
-				if runs(id) {
-					progress++
-				}
-			}
-			return progress, progress == uint64(len(r.Core()))
-		},
-		Waiting: func() string {
-			for _, id := range r.Core() {
-				if l := &lives[id-1]; !runs(id) {
-					return fmt.Sprintf("%s's program has ended %d times, last with code %d: %s", r.Name(id), l.ends, l.last.Code, l.last.Why)
-				}
-			}
-			return ""
-		},
-	}
 }

@@ -1,10 +1,8 @@
 package world
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,57 +13,66 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
+	"github.com/seedbed-sim/seedbed/internal/yamlform"
 )
 
-// Read reads a world from a file.
+// Read reads a world from a file. An error names the file, the line and the field.
 func Read(file string) (*World, error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
 	w := &World{Name: filepath.ToSlash(filepath.Clean(file)), Folder: filepath.Dir(file)}
-	d := yaml.NewDecoder(bytes.NewReader(data))
-	d.KnownFields(true)
-	if err = d.Decode(w); errors.Is(err, io.EOF) {
-		err = errors.New("it is empty")
+	if err := w.decode(data); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	if err == nil {
-		err = w.Check()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, plain(err))
+	if err := w.Check(); err != nil {
+		return nil, err
 	}
 	return w, nil
 }
 
-var unknownField = regexp.MustCompile(`field (\S+) not found in type \w+\.(\w+)`)
-
-// plain is an error of the YAML library in words that need no knowledge of Go: its first complaint.
-func plain(err error) error {
-	var list *yaml.TypeError
-	if !errors.As(err, &list) {
-		return errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
+func (w *World) decode(data []byte) error {
+	root, err := yamlform.Parse(data)
+	if err != nil {
+		return err
 	}
-	text := list.Errors[0]
-	if m := unknownField.FindStringSubmatch(text); m != nil {
-		text = strings.Replace(text, m[0], fmt.Sprintf("there is no %q here", m[1]), 1)
+	if root == nil {
+		return errors.New(`the file is empty; it needs at least the lines "program: ./cmd/server" and "nodes: 3"`)
 	}
-	return errors.New(text)
+	if w.lines, err = worldForm().Validate(root); err != nil {
+		return err
+	}
+	return root.Decode(w)
 }
 
-// complain is an error at a place of the file.
-func complain(n *yaml.Node, format string, args ...any) error {
-	return fmt.Errorf("line %d: %s", n.Line, fmt.Sprintf(format, args...))
+// errorAt is an error in the field of this path. For a world that was read, it names the file and the line.
+func (w *World) errorAt(path, format string, args ...any) error {
+	err := &yamlform.Error{Line: w.lines.Find(path), Path: path, Text: fmt.Sprintf(format, args...)}
+	if w.lines == nil {
+		return err
+	}
+	return fmt.Errorf("%s: %w", w.Name, err)
 }
 
-// Words are a list, or a text that is split at its spaces.
+// validated returns a node with its aliases expanded, if it has the form. Read has checked that already, but the UnmarshalYAML
+// methods may be called without it.
+func validated(n *yaml.Node, f form) (*yaml.Node, error) {
+	n, err := yamlform.Expand(n)
+	if err == nil {
+		_, err = f.Validate(n)
+	}
+	return n, err
+}
+
+// Words are a list, or a text that is split at spaces, with quotes as in a shell.
 type Words []string
 
 // UnmarshalYAML implements yaml.Unmarshaler.
-func (w *Words) UnmarshalYAML(n *yaml.Node) error {
+func (w *Words) UnmarshalYAML(n *yaml.Node) (err error) {
 	if n.Kind == yaml.ScalarNode {
-		*w = strings.Fields(n.Value)
-		return nil
+		*w, err = splitWords(n.Value)
+		return err
 	}
 	return n.Decode((*[]string)(w))
 }
@@ -89,21 +96,22 @@ func (t Tags) String() string { return strings.Join(t, ",") }
 type Size int64
 
 // UnmarshalYAML implements yaml.Unmarshaler.
-func (s *Size) UnmarshalYAML(n *yaml.Node) error {
-	text := strings.ToUpper(strings.ReplaceAll(n.Value, " ", ""))
+func (s *Size) UnmarshalYAML(n *yaml.Node) (err error) {
+	*s, err = parseSize(n.Value)
+	return err
+}
+
+func parseSize(text string) (Size, error) {
+	compact := strings.ToUpper(strings.ReplaceAll(text, " ", ""))
 	for i, unit := range []string{"K", "M", "G"} {
 		for _, suffix := range []string{unit + "IB", unit + "B", unit} {
-			if number, ok := strings.CutSuffix(text, suffix); ok {
-				v, err := strconv.ParseInt(number, 10, 32)
-				*s = Size(v << (10 * (i + 1)))
-				if err != nil || v <= 0 {
-					return complain(n, "%q is no size: write 256MB", n.Value)
-				}
-				return nil
+			number, ok := strings.CutSuffix(compact, suffix)
+			if v, err := strconv.ParseInt(number, 10, 32); ok && err == nil && v > 0 {
+				return Size(v << (10 * (i + 1))), nil
 			}
 		}
 	}
-	return complain(n, "%q is no size: write 256MB", n.Value)
+	return 0, fmt.Errorf("%q is not a size, which is a whole number followed by KB, MB or GB", text)
 }
 
 // Nodes are the nodes of a world: n1, n2 and so on, or with names of their own.
@@ -122,50 +130,30 @@ const mostNodes = 255
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (l *Nodes) UnmarshalYAML(n *yaml.Node) error {
-	switch n.Kind {
-	case yaml.ScalarNode:
-		count, err := strconv.Atoi(n.Value)
-		if err != nil || count < 1 || count > mostNodes {
-			return complain(n, "%q is no number of nodes from 1 to %d", n.Value, mostNodes)
-		}
-		*l = Count(count)
-		return nil
-	case yaml.MappingNode:
-		for i := 0; i < len(n.Content); i += 2 {
-			node := Node{Name: n.Content[i].Value}
-			if slices.ContainsFunc(*l, func(o Node) bool { return o.Name == node.Name }) {
-				return complain(n.Content[i], "there are two nodes %q", node.Name)
-			}
-			if err := decodeStrictly(n.Content[i+1], &node); err != nil {
-				return err
-			}
-			*l = append(*l, node)
-		}
-		return nil
-	}
-	return complain(n, "nodes are a number, or names with what each has: {n1: {args: -first}, n2: {}}")
-}
-
-// decodeStrictly refuses fields that v does not have, which yaml.Node.Decode would pass over.
-func decodeStrictly(n *yaml.Node, v any) error {
-	text, err := yaml.Marshal(n)
+	n, err := validated(n, nodesForm())
 	if err != nil {
 		return err
 	}
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	if err := d.Decode(v); err != nil && !errors.Is(err, io.EOF) {
-		return complain(n, "%s", strings.TrimPrefix(plain(err).Error(), "line 1: "))
+	if n.Kind == yaml.ScalarNode {
+		var count int
+		err := n.Decode(&count)
+		*l = Count(count)
+		return err
+	}
+	for pair := range slices.Chunk(n.Content, 2) { // a map would lose the order
+		node := Node{Name: pair[0].Value}
+		if err := pair[1].Decode(&node); err != nil {
+			return err
+		}
+		*l = append(*l, node)
 	}
 	return nil
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (p *Pattern) UnmarshalYAML(n *yaml.Node) (err error) {
-	if p.Regexp, err = regexp.Compile(n.Value); err != nil {
-		return complain(n, "%v", err)
-	}
-	return nil
+	p.Regexp, err = regexp.Compile(n.Value)
+	return err
 }
 
 // Maelstrom is a workload's name, or that with more.
@@ -173,11 +161,15 @@ type Maelstrom struct{ maelstrom.Test }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (m *Maelstrom) UnmarshalYAML(n *yaml.Node) error {
-	if n.Kind == yaml.ScalarNode {
+	n, err := validated(n, maelstromForm())
+	switch {
+	case err != nil:
+		return err
+	case n.Kind == yaml.ScalarNode:
 		m.Workload = n.Value
 		return nil
 	}
-	return decodeStrictly(n, &m.Test)
+	return n.Decode(&m.Test)
 }
 
 // Statuses are those of HTTP: one, or a list.
@@ -185,39 +177,63 @@ type Statuses []int
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (s *Statuses) UnmarshalYAML(n *yaml.Node) error {
-	list := []*yaml.Node{n}
-	if n.Kind == yaml.SequenceNode {
-		list = n.Content
+	n, err := validated(n, statusesForm())
+	if err != nil {
+		return err
 	}
-	for _, n := range list {
-		status, err := strconv.Atoi(n.Value)
-		if err != nil || status < 100 || status > 599 {
-			return complain(n, "%q is no status of HTTP, such as 503", n.Value)
-		}
-		*s = append(*s, status)
+	return decodeOneOrMany(n, (*[]int)(s))
+}
+
+// PanicRules say which panics are no finding: true for all, one rule, or a list.
+type PanicRules []PanicRule
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (p *PanicRules) UnmarshalYAML(n *yaml.Node) error {
+	n, err := validated(n, panicsForm())
+	if err != nil {
+		return err
 	}
-	return nil
+	if n.Kind != yaml.ScalarNode {
+		return decodeOneOrMany(n, (*[]PanicRule)(p))
+	}
+	var all bool
+	if err = n.Decode(&all); all {
+		*p = PanicRules{{}}
+	}
+	return err
+}
+
+func decodeOneOrMany[T any](n *yaml.Node, list *[]T) error {
+	if n.Kind != yaml.SequenceNode {
+		n = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{n}}
+	}
+	if len(n.Content) == 0 { // an empty list is the same as none, which may stand for a default
+		return nil
+	}
+	return n.Decode(list)
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (r *Request) UnmarshalYAML(n *yaml.Node) error {
-	text := n.Value
+	n, err := validated(n, requestForm())
+	if err != nil {
+		return err
+	}
+	long := struct {
+		Request string
+		Header  map[string]string
+		Body    string
+		Answer  yaml.Node
+	}{Request: n.Value}
 	if n.Kind == yaml.MappingNode {
-		var long struct {
-			Request string
-			Header  map[string]string
-			Body    string
-			Answer  string
-		}
-		if err := decodeStrictly(n, &long); err != nil {
+		if err := n.Decode(&long); err != nil {
 			return err
 		}
-		text, r.Header, r.Body, r.Answer = long.Request, long.Header, long.Body, long.Answer
 	}
-	method, path, ok := strings.Cut(text, " ")
-	if !ok || !strings.HasPrefix(path, "/") {
-		return complain(n, "%q is no request, such as PUT /keys/{key}", text)
+	r.Method, r.Path, _ = strings.Cut(long.Request, " ")
+	r.Header, r.Body = long.Header, long.Body
+	if long.Answer.Kind == yaml.MappingNode {
+		return long.Answer.Decode(&r.Extract)
 	}
-	r.Method, r.Path = method, path
-	return nil
+	return long.Answer.Decode(&r.Answer)
 }

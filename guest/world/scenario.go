@@ -28,16 +28,21 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		return nil, err
 	}
 	w = w.withMaelstromNames()
+	nodes, err := w.options()
+	if err != nil {
+		return nil, err
+	}
+	for _, warning := range w.warnings() {
+		if progress != nil {
+			fmt.Fprintf(progress, "warning: %v\n", warning)
+		}
+	}
 	inputs := w.newDigest()
-	program, known, err := w.open(ctx, w.Program, inputs, progress)
+	program, known, err := w.open(ctx, "program", w.Program, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
 	addWorkload, err := w.openWorkload(ctx, inputs, progress)
-	if err != nil {
-		return nil, err
-	}
-	nodes, err := w.options()
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +52,8 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	s := &harness.Scenario{
 		Name: w.Name, Doc: fmt.Sprintf("%d nodes of %s", len(w.Nodes), w.Program),
 		Space: w.space(), Tail: tail, Names: w.maelstromNames(), Digest: inputs.finish(nodes),
-		Facts: []string{"Started", "Ended"}, Memory: shared,
+		Facts: []string{"Started", "Ended"}, Memory: shared, Tripwires: w.tripwires(),
+		Review: func(t *harness.Tally) []harness.Remark { return w.review(t, nodes) },
 		Build: func(r *harness.Run) {
 			expectAssertions(r, known)
 			watchAssertions(r)
@@ -77,11 +83,15 @@ const shared = 1 << 30
 const tail = 10 * time.Second
 
 // open compiles a program, unless it is compiled, and reads it. If it compiles it, it knows what the program asserts.
-func (w *World) open(ctx context.Context, program string, inputs digest, progress io.Writer) (*guest.Program, []build.Assertion, error) {
+func (w *World) open(ctx context.Context, field, program string, inputs digest, progress io.Writer) (*guest.Program, []build.Assertion, error) {
 	var known []build.Assertion
 	file := program
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(w.Folder, program)
+	}
+	isPath := strings.HasPrefix(program, ".") || filepath.IsAbs(program) || strings.HasSuffix(program, ".wasm")
+	if _, err := os.Stat(file); isPath && !strings.Contains(program, "...") && err != nil {
+		return nil, nil, w.errorAt(field, "%s does not exist; name a main package relative to this file, for example: ./cmd/server", file)
 	}
 	if !strings.HasSuffix(program, ".wasm") {
 		built, err := build.Build(ctx, build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Stderr: progress})
@@ -109,7 +119,7 @@ func (w *World) options() ([]guest.Options, error) {
 	for _, name := range slices.Sorted(maps.Keys(w.Files)) {
 		text, err := os.ReadFile(filepath.Join(w.Folder, w.Files[name]))
 		if err != nil {
-			return nil, err
+			return nil, w.errorAt("files."+name, "%v; name a file relative to this one, for example: {/etc/server.conf: server.conf}", err)
 		}
 		given[strings.TrimPrefix(name, "/")] = string(text)
 	}
@@ -140,11 +150,17 @@ func (w *World) options() ([]guest.Options, error) {
 	return list, nil
 }
 
+// The length of the fault phase.
+const (
+	defaultFaultTime = 20 * time.Second
+	leastFaultTime   = 4 * time.Microsecond // faults that never end are drawn in its last quarter
+)
+
 // space has the faults that a program on real machines must survive: also those of disks that lose what was not synced.
 func (w *World) space() nemesis.Space {
 	s := nemesis.DefaultSpace(w.Name)
 	s.Nodes = nemesis.Range[int]{Min: len(w.Nodes), Max: len(w.Nodes)}
-	lasts := cmp.Or(w.Faults.Time, 20*time.Second)
+	lasts := cmp.Or(w.Faults.Time, defaultFaultTime)
 	s.Duration = nemesis.Range[time.Duration]{Min: lasts + w.Faults.Calm, Max: lasts + w.Faults.Calm}
 	s.Calm = w.Faults.Calm
 	s.Faults = append(s.Faults,
@@ -171,8 +187,13 @@ func (w *World) space() nemesis.Space {
 	if w.Maelstrom.Workload != "" {
 		return s
 	}
-	if !w.Faults.AllEnd {
-		s.Budget = nemesis.Budget{Quorum: nemesis.Majority, Outside: []string{"crash", "crash", "pause", "isolate", "partition", "clog", "clock_drift", "clock_jump"}}
+	lasting := slices.DeleteFunc([]string{"crash", "crash", "pause", "isolate", "partition", "clog", "clock_drift", "clock_jump"},
+		func(kind string) bool { return slices.Contains(w.Faults.Without, kind) })
+	if !w.Faults.AllEnd && len(lasting) > 0 {
+		s.Budget = nemesis.Budget{Quorum: nemesis.Majority, Outside: lasting}
+	}
+	if len(w.Clients.Operations) > 0 && !w.Clients.hasKeys() {
+		s.Keys = s.Keys[:1]
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.Clients.Operations)) {
 		s.OpKinds = append(s.OpKinds, w.Clients.model().operation(name).OpKind)
@@ -190,10 +211,13 @@ func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Opti
 		cluster = w.Maelstrom.Cluster(r, names(w.Nodes, func(n Node) string { return n.Name }))
 	}
 	lives := make([]life, len(nodes))
+	contact := w.watchContacts(r)
 	for i := range nodes {
 		o := nodes[i]
+		lives[i].command = o.Args
+		o.Contact = func(peer sim.NodeID) { contact(sim.NodeID(i+1), peer) }
 		o.Line = func(env sim.Env, line string) {
-			lives[i].said = line
+			lives[i].recordLine(r, line)
 			if cluster != nil {
 				cluster.Hear(i, line)
 			}
@@ -204,9 +228,8 @@ func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Opti
 		}
 		r.World.Add(program.Nodes(o))
 	}
-	w.watchOutput(r)
 	recovery := cmp.Or(w.Recovery, time.Minute)
-	running = watchPrograms(r, lives)
+	running = watchPrograms(r, lives, w.watchOutput(r))
 	running.Budget = recovery
 	r.Liveness("all programs run", running)
 	var served harness.Progress
@@ -216,21 +239,9 @@ func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Opti
 	case len(w.Clients.Operations) == 0 && w.Clients.Body == nil:
 		return running
 	default:
-		served = w.addClients(r)
+		served = w.addClients(r, contact)
 	}
 	served.Budget = recovery
 	r.Liveness("clients are served", withCause(running, served))
 	return running
-}
-
-// withCause has a wait that fails tell first of a program that does not run. The wait for programs would tell it, but mostly ends later.
-func withCause(running, p harness.Progress) harness.Progress {
-	waiting := p.Waiting
-	p.Waiting = func() string {
-		if cause := running.Waiting(); cause != "" {
-			return cause + "; " + waiting()
-		}
-		return waiting()
-	}
-	return p
 }

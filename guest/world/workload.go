@@ -27,12 +27,11 @@ func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Wri
 	if w.Workload.Program == "" {
 		return func(*harness.Run, harness.Progress) {}, nil
 	}
-	program, known, err := w.open(ctx, w.Workload.Program, inputs, progress)
+	program, known, err := w.open(ctx, "workload.program", w.Workload.Program, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
-	o := guest.Options{Name: "workload", Hosts: w.hosts(), Memory: int64(w.Memory), Again: -1}
-	o.Args = append([]string{programName(w.Workload.Program)}, w.Workload.Args...)
+	o := guest.Options{Name: "workload", Hosts: w.hosts(), Memory: int64(w.Memory), Again: -1, Args: w.workloadArgs()}
 	for _, name := range slices.Sorted(maps.Keys(w.Workload.Env)) {
 		o.Env = append(o.Env, name+"="+w.Workload.Env[name])
 	}
@@ -43,11 +42,19 @@ func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Wri
 	}, nil
 }
 
+func (w *World) workloadArgs() []string {
+	return append([]string{programName(w.Workload.Program)}, w.Workload.Args...)
+}
+
 // addWorkload returns the wait for its end.
 func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Options) harness.Progress {
 	said, ended := "nothing", false
+	var panics panicLog
+	countContact := r.Situation(workloadConnects)
+	o.Contact = func(sim.NodeID) { countContact() }
 	o.Line = func(env sim.Env, line string) {
 		said = line
+		panics.add(line)
 		w.line(env, line)
 	}
 	id := r.AddBystander(program.Nodes(o))
@@ -58,14 +65,22 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 			return
 		}
 		ended = true
-		content.Hold()
 		content.Check(end.Code == 0, func() string {
-			return fmt.Sprintf("it ended with code %d, and said: %s", end.Code, cmp.Or(end.Why, said))
+			why := cmp.Or(end.Why, said)
+			d := harness.Diagnosis{Symptom: symptomOf(why)}
+			if p := panics.take(end); p != nil {
+				why, d = p.message, p.diagnosis()
+			}
+			r.Diagnose(d)
+			return fmt.Sprintf("it ended with code %d, and said: %s", end.Code, why)
 		})
 	})
 	return harness.Progress{
-		Budget:  cmp.Or(w.Recovery, time.Minute),
-		Await:   func() (uint64, bool) { return 0, ended },
-		Waiting: func() string { return "the last that it said: " + said },
+		Budget: cmp.Or(w.Recovery, time.Minute),
+		Await:  func() (uint64, bool) { return 0, ended },
+		Waiting: func() string {
+			r.Diagnose(harness.Diagnosis{Symptom: symptomOf(said)})
+			return "the last that it said: " + said
+		},
 	}
 }

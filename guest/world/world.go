@@ -1,14 +1,10 @@
 package world
 
 import (
-	"fmt"
-	"maps"
 	"regexp"
-	"slices"
-	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/internal/yamlform"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -34,6 +30,10 @@ type World struct {
 	// Restart says when a program that ended by itself starts again: after a second if it is empty, and with "boot" not before its machine
 	// boots. After a failed sync the page cache shows what the disk does not have, and only a boot ends that.
 	Restart string `yaml:"restart"`
+	// IndependentNodes declares that the nodes need not communicate. Otherwise a sweep fails if one of several never does.
+	IndependentNodes bool `yaml:"independent_nodes"`
+	// AllowPanics lists the panics and fatal runtime errors that are no finding.
+	AllowPanics PanicRules `yaml:"allow_panics"`
 
 	// Output says what lines that programs print mean.
 	Output  []Line  `yaml:"output"`
@@ -45,6 +45,14 @@ type World struct {
 	Faults   Faults   `yaml:"faults"`
 	// Recovery is how long the cluster may take to serve its clients again once all faults are over; 0 means a minute.
 	Recovery time.Duration `yaml:"recovery"`
+
+	lines yamlform.Lines // of the fields; nil unless it was read from a file
+}
+
+// PanicRule allows some panics. The zero rule allows all.
+type PanicRule struct {
+	Match  Pattern `yaml:"match"`  // in the message or the stack
+	Excuse string  `yaml:"excuse"` // as Line.Excuse
 }
 
 // Node is one node, with what it has besides what all have.
@@ -100,6 +108,16 @@ type Request struct {
 	Body         string // of an operation with a value: that, unless this says otherwise
 	// Answer is the body of a good answer to a get; empty means {value}.
 	Answer string
+	// Extract takes the place of Answer where the body has other parts that vary.
+	Extract Extract
+}
+
+// Extract locates the value in the response to a read, by one of JSON and Regexp. Both may contain {key}.
+type Extract struct {
+	JSON   string  `yaml:"json"`   // the path of a field, such as kvs.0.value; "." is the whole document
+	Regexp Pattern `yaml:"regexp"` // whose group is the value
+	// Optional takes a response without that field or match for an absent key. Otherwise it is an error in the world.
+	Optional bool `yaml:"optional"`
 }
 
 // Faults are those of a run, besides what every cluster must survive: crashes, pauses, partitions, and clocks and networks that are bad.
@@ -113,48 +131,6 @@ type Faults struct {
 	// LyingSync has every fsync report success at once, though the disk has nothing yet: then what survives a crash is luck. No program can
 	// stand that; it shows whether a test would notice that one forgets to sync.
 	LyingSync bool `yaml:"lying_sync"`
-}
-
-// Check says what is wrong with a world.
-func (w *World) Check() error {
-	switch {
-	case w.Program == "":
-		return fmt.Errorf("there is no program: name a main package, such as ./cmd/server")
-	case len(w.Nodes) == 0:
-		return fmt.Errorf("there are no nodes: say how many, or name them")
-	case w.Memory > guest.MostMemory:
-		return fmt.Errorf("memory: a program can have 1 GiB at most")
-	case w.Restart != "" && w.Restart != "boot":
-		return fmt.Errorf("restart: %q is not known: leave it out, or write boot", w.Restart)
-	case slices.ContainsFunc(w.Output, func(l Line) bool { return !slices.Contains([]string{"", "disk", "majority"}, l.Excuse) }):
-		return fmt.Errorf("output: excuses are disk and majority")
-	case slices.ContainsFunc(w.Output, func(l Line) bool { return l.OneNode != "" && l.Match.NumSubexp() == 0 }):
-		return fmt.Errorf("output: one_node needs parentheses in match, around what belongs to one node: term=([0-9]+)")
-	case w.Maelstrom.Workload == "":
-		return w.Clients.check()
-	case len(w.Clients.Operations) > 0:
-		return fmt.Errorf("clients: those of Maelstrom know their operations: leave out yours, or maelstrom")
-	}
-	if err := w.Maelstrom.Check(); err != nil {
-		return fmt.Errorf("maelstrom: %w", err)
-	}
-	return w.Clients.check()
-}
-
-func (c Clients) check() error {
-	if len(c.Operations) > 0 && c.Port == 0 {
-		return fmt.Errorf("clients have no port")
-	}
-	m := c.model()
-	if m == nil {
-		return fmt.Errorf("clients: there is no model %q: there are %s", c.Model, strings.Join(names(models, func(m model) string { return m.name }), ", "))
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.Operations)) {
-		if m.operation(name) == nil {
-			return fmt.Errorf("clients: %s have no operation %q: there are %s", m.name, name, strings.Join(names(m.operations, func(o operation) string { return o.Kind }), ", "))
-		}
-	}
-	return nil
 }
 
 // hosts are the nodes by name.

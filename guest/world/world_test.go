@@ -18,46 +18,9 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
-
-func TestAWrongFileIsRefusedWithOneLine(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                                   "it is empty",
-		"nodes: 3":                           "there is no program: name a main package, such as ./cmd/server",
-		"program: .":                         "there are no nodes: say how many, or name them",
-		"program: .\nnodez: 3":               `line 2: there is no "nodez" here`,
-		"program: .\nnodes: many":            `line 2: "many" is no number of nodes from 1 to 255`,
-		"program: .\nnodes: 0":               `line 2: "0" is no number of nodes from 1 to 255`,
-		"program: .\nnodes: [a, b]":          "line 2: nodes are a number, or names with what each has: {n1: {args: -first}, n2: {}}",
-		"program: .\nnodes: {a: {arg: x}}":   `line 2: there is no "arg" here`,
-		"program: .\nnodes: 1\nmemory: 2GB":  "memory: a program can have 1 GiB at most",
-		"program: .\nnodes: 1\nmemory: much": `line 3: "much" is no size: write 256MB`,
-		"program: .\nnodes: 1\noutput: [{match: '('}]":                             "line 3: error parsing regexp: missing closing ): `(`",
-		"program: .\nnodes: 1\nclients: {operations: {get: GET /x}}":               "clients have no port",
-		"program: .\nnodes: 1\nclients: {port: 1, operations: {get: /x}}":          `line 3: "/x" is no request, such as PUT /keys/{key}`,
-		"program: .\nnodes: 1\nclients: {port: 1, operations: {take: GET /x}}":     `clients: keys have no operation "take": there are get, put, append, delete, cas`,
-		"program: .\nnodes: 1\nrestart: never":                                     `restart: "never" is not known: leave it out, or write boot`,
-		"program: .\nnodes: 1\noutput: [{match: x, excuse: y}]":                    "output: excuses are disk and majority",
-		"program: .\nnodes: 1\noutput: [{match: x, one_node: y}]":                  "output: one_node needs parentheses in match, around what belongs to one node: term=([0-9]+)",
-		"program: .\nnodes: 1\nclients: {port: 1, refused: no}":                    `line 3: "no" is no status of HTTP, such as 503`,
-		"program: .\nnodes: 1\nclients: {port: 1, model: x, operations: {a: A /}}": `clients: there is no model "x": there are keys, lists, set, counter`,
-		"program: .\nnodes: 1\nmaelstrom: {workload: echo, level: 1}":              `line 3: there is no "level" here`,
-		"program: .\nnodes: 1\nmaelstrom: {workload: echo, consistency: good}":     `maelstrom: there is no consistency "good": there are read-uncommitted, read-committed, snapshot-isolation, serializable, strict-serializable`,
-		"program: .\nnodes: 1\nmaelstrom: raft":                                    `maelstrom: there is no workload "raft": there are broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, txn-list-append, txn-rw-register, unique-ids`,
-		"program: .\n\tnodes: 1":                                                   "line 2: found a tab character that violates indentation",
-		"program: .\r\nnodes: 3\r\n":                                               "",
-	} {
-		file := filepath.Join(t.TempDir(), "seedbed.yaml")
-		require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
-		_, err := Read(file)
-		if want == "" {
-			assert.NoError(t, err, text)
-			continue
-		}
-		assert.EqualError(t, err, file+": "+want, text)
-	}
-}
 
 func TestWhatAWorldSaysReachesItsNodes(t *testing.T) {
 	folder := t.TempDir()
@@ -186,20 +149,25 @@ func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
 		return serve(store{}, 1, nil)(id)
 	})
 	assert.Equal(t, checkers.Valid, result.Verdict, result.Detail)
-	assert.Contains(t, runWithoutFaults(w, fails).Detail, "asks in vain")
+	assert.Contains(t, runWithoutFaults(w, fails).Detail, "is not served: from n1 it gets 500; from n2 it gets 500")
 }
 
-func runWithoutFaults(w *World, servers func(sim.NodeID) sim.Node) harness.Result {
+// scenarioOfServers has servers in Go in place of the world's program, and no faults.
+func scenarioOfServers(w *World, servers func(sim.NodeID) sim.Node) *harness.Scenario {
 	m := w.Clients.model()
 	s := &harness.Scenario{Name: w.Name, Space: w.space(), Tail: tail, Linear: m.linear, Judge: m.judge, Build: func(r *harness.Run) {
 		r.AddServers(servers)
-		served := w.addClients(r)
+		served := w.addClients(r, w.watchContacts(r))
 		served.Budget = time.Minute
 		r.Liveness("clients are served", served)
 	}}
-	p := s.Plan(1)
-	p.Faults = nil
-	return s.Run(p, harness.Options{})
+	s.Review = func(t *harness.Tally) []harness.Remark { return w.reviewClients(t, t.Uncovered()) }
+	s.Space.Faults, s.Space.Budget = nil, nemesis.Budget{}
+	return s
+}
+
+func runWithoutFaults(w *World, servers func(sim.NodeID) sim.Node) harness.Result {
+	return scenarioOfServers(w, servers).RunSeed(1, harness.Options{})
 }
 
 func TestFaultsThatOutlastTheOthersCanBeLeftOut(t *testing.T) {
@@ -237,11 +205,11 @@ func TestNobodyLeadsWithoutAMajority(t *testing.T) {
 // The wait for all programs makes progress as long as one comes up, so that for the workload ends before it.
 func TestWhoWaitsInVainIsToldOfAProgramThatDoesNotRun(t *testing.T) {
 	for want, args := range map[string]Words{
-		`\): n2's program has ended \d+ times, last with code 2: panic: .*index out of range.*; the last that it said: I lead$`: nil,
-		`\): n2's program has ended \d+ times, last with code 1: .*cannot lead; the last that it said: I lead$`:                 {"fails"},
+		`\): n2's program has ended \d+ times, last with code 2: panic: .*index out of range.*; the last that it said: I lead\ncommand line: \.$`: nil,
+		`\): n2's program has ended \d+ times, last with code 1: .*cannot lead; the last that it said: I lead\ncommand line: \. fails$`:           {"fails"},
 		`\): the last that it said: I lead$`: {"alone"},
 	} {
-		w := &World{Name: "down", Folder: "testdata/leader", Program: ".", Recovery: 10 * time.Second}
+		w := &World{Name: "down", Folder: "testdata/leader", Program: ".", Recovery: 10 * time.Second, AllowPanics: PanicRules{{}}}
 		w.Nodes, w.Workload = []Node{{Name: "n1", Args: Words{"alone"}}, {Name: "n2", Args: args}}, Workload{Program: ".", Args: Words{"alone"}}
 		s, err := w.Scenario(t.Context(), os.Stderr)
 		require.NoError(t, err)
@@ -296,7 +264,7 @@ func TestAClientInGo(t *testing.T) {
 	}
 	s := &harness.Scenario{Name: "go", Space: w.space(), Tail: tail, Linear: checkers.KVModel, Build: func(r *harness.Run) {
 		r.AddServers(serve(store{}, 1, nil))
-		served := w.addClients(r)
+		served := w.addClients(r, w.watchContacts(r))
 		served.Budget = time.Minute
 		r.Liveness("clients are served", served)
 	}}

@@ -62,7 +62,7 @@ var rules = []rule{
 	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"}, // which only its tests import
 	{pkg: "guest", ours: "clock disksim guest/files guest/tcp guest/udp guest/wasi guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
-	{pkg: "guest/world", ours: "checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache nemesis sim clock", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/world", ours: "checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},
 	{pkg: "guest/build", ours: "internal/cache"},                 // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "guest disksim netsim sim clock"}, // of tests
 
@@ -92,6 +92,7 @@ var rules = []rule{
 	{pkg: "wal/waltest", ours: "wal disksim disksim/disktest sim clock", others: suites},
 
 	{pkg: "internal/charset", linted: true},
+	{pkg: "internal/yamlform", ours: "internal/charset", others: "go.yaml.in/yaml/v3"},
 	{pkg: "internal/seeds"},
 	{pkg: "internal/cache", others: "github.com/spf13/pflag"},
 	{pkg: "internal/results", ours: "harness internal/seeds"},
@@ -114,7 +115,7 @@ const (
 	root   = "../.."
 	suites = "github.com/stretchr/testify pgregory.net/rapid"
 	// testing is what tests may import in addition, next to any package of ours but cli.
-	forTests = suites + " github.com/cockroachdb/datadriven github.com/rogpeppe/go-internal golang.org/x/tools olympos.io/encoding/edn github.com/chromedp google.golang.org/protobuf"
+	forTests = suites + " github.com/cockroachdb/datadriven github.com/rogpeppe/go-internal golang.org/x/tools olympos.io/encoding/edn github.com/chromedp google.golang.org/protobuf github.com/google/jsonschema-go"
 )
 
 func TestImportsKeepTheRules(t *testing.T) {

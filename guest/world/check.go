@@ -1,0 +1,250 @@
+package world
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/maelstrom"
+	"github.com/seedbed-sim/seedbed/nemesis"
+)
+
+// The values of fields with a fixed choice.
+var (
+	restarts = []string{"boot"}
+	excuses  = []string{"disk", "majority"}
+)
+
+// Check says what is wrong with a world.
+func (w *World) Check() error {
+	switch {
+	case w.Program == "":
+		return w.errorAt("program", "missing; for example: program: ./cmd/server")
+	case len(w.Nodes) == 0 || len(w.Nodes) > mostNodes:
+		return w.errorAt("nodes", "there are %d, and must be 1 to %d; for example: nodes: 3", len(w.Nodes), mostNodes)
+	case w.Memory > guest.MostMemory:
+		return w.errorAt("memory", "a program can have 1 GiB at most; for example: memory: 1GB")
+	case w.Workload.Program == "" && len(w.Workload.Args)+len(w.Workload.Env) > 0:
+		return w.errorAt("workload.program", "missing; for example: program: ./workload")
+	}
+	return cmp.Or(w.checkChoice("restart", w.Restart, restarts), w.checkOutput(), w.checkPanicRules(), w.checkFaults(),
+		w.checkMaelstrom(), w.checkClients())
+}
+
+// checkChoice accepts the empty value, which stands for the default.
+func (w *World) checkChoice(path, value string, choices []string) error {
+	if value == "" || slices.Contains(choices, value) {
+		return nil
+	}
+	return w.errorAt(path, "%q is unknown; the choices are: %s", value, strings.Join(choices, ", "))
+}
+
+var identifier = regexp.MustCompile(`^[\pL_][\pL\pN_]*(\[.+\])?$`)
+
+func (w *World) checkOutput() error {
+	for i, l := range w.Output {
+		at := fmt.Sprintf("output[%d].", i)
+		switch {
+		case l.Match.Regexp == nil:
+			return w.errorAt(at+"match", "missing; for example: match: became leader")
+		case l.OneNode != "" && l.Match.NumSubexp() == 0:
+			return w.errorAt(at+"one_node", `match needs a group around the value that only one node may print; for example: match: 'won term (\d+)'`)
+		case l.Fact != "" && !identifier.MatchString(l.Fact):
+			return w.errorAt(at+"fact", "%q is not an identifier; for example: fact: BecameLeader", l.Fact)
+		case l.Role == nemesis.Emitter || l.Role != strings.TrimSpace(l.Role):
+			return w.errorAt(at+"role", "%q is reserved, or has blanks around it; for example: role: leader", l.Role)
+		}
+		if err := w.checkChoice(at+"excuse", l.Excuse, excuses); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *World) checkPanicRules() error {
+	for i, rule := range w.AllowPanics {
+		at := fmt.Sprintf("allow_panics[%d].excuse", i)
+		if w.lines[at] == 0 && len(w.AllowPanics) == 1 { // a single rule needs no list
+			at = "allow_panics.excuse"
+		}
+		if err := w.checkChoice(at, rule.Excuse, excuses); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *World) checkFaults() error {
+	f := w.Faults
+	var errs []error
+	for i, kind := range f.With {
+		errs = append(errs, w.checkFaultKind(fmt.Sprintf("faults.with[%d]", i), kind))
+	}
+	for i, kind := range f.Without {
+		errs = append(errs, w.checkFaultKind(fmt.Sprintf("faults.without[%d]", i), kind))
+	}
+	for _, span := range []struct {
+		path string
+		ok   bool
+	}{
+		{"faults.calm", f.Calm >= 0 && f.Calm <= nemesis.MaxDuration-defaultFaultTime},
+		{"faults.time", f.Time == 0 || f.Time >= leastFaultTime && f.Time <= nemesis.MaxDuration-f.Calm},
+	} {
+		if !span.ok {
+			errs = append(errs, w.errorAt(span.path, "out of range: faults last at least %v, and together with calm at most %v; for example: 30s",
+				leastFaultTime, nemesis.MaxDuration))
+		}
+	}
+	return cmp.Or(errs...)
+}
+
+func (w *World) checkFaultKind(path, kind string) error {
+	if kinds := nemesis.FaultNames(); !slices.Contains(kinds, kind) {
+		return w.errorAt(path, "there is no fault %q; the kinds are: %s", kind, strings.Join(kinds, ", "))
+	}
+	return nil
+}
+
+// checkMaelstrom adds one field at a time, to learn which one the error is about.
+func (w *World) checkMaelstrom() error {
+	t := w.Maelstrom.Test
+	if t.Workload == "" {
+		return nil
+	}
+	if len(w.Clients.Operations) > 0 {
+		return w.errorAt("clients.operations", "a Maelstrom workload brings its own clients; remove either clients or maelstrom")
+	}
+	if err := (maelstrom.Test{Workload: t.Workload}).Check(); err != nil {
+		return w.errorAt("maelstrom.workload", "%v", err)
+	}
+	if err := (maelstrom.Test{Workload: t.Workload, Consistency: t.Consistency}).Check(); err != nil {
+		return w.errorAt("maelstrom.consistency", "%v", err)
+	}
+	if err := t.Check(); err != nil {
+		return w.errorAt("maelstrom.availability", "%v", err)
+	}
+	return nil
+}
+
+func (w *World) checkClients() error {
+	c := w.Clients
+	if err := w.checkChoice("clients.model", c.Model, modelNames()); err != nil {
+		return err
+	}
+	if len(c.Operations) > 0 && c.Port == 0 {
+		return w.errorAt("clients.port", "missing; for example: port: 8080")
+	}
+	m := c.model()
+	for _, name := range slices.Sorted(maps.Keys(c.Operations)) {
+		at, kind := "clients.operations."+name, m.operation(name)
+		if kind == nil {
+			return w.errorAt(at, "the model %s has no such operation; its operations are: %s", m.name,
+				strings.Join(names(m.operations, func(o operation) string { return o.Kind }), ", "))
+		}
+		if err := w.checkRequest(at, kind, c.Operations[name]); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Operations)) {
+		if c.hasKeys() && !c.Operations[name].mentions("{key}") {
+			return w.errorAt("clients.operations."+name, "other operations use {key}, and this one does not; for example: GET /keys/{key}")
+		}
+	}
+	return nil
+}
+
+var (
+	// placeholder does not match JSON, whose keys are quoted. In a path, any braces are a placeholder.
+	placeholder       = regexp.MustCompile(`\{ ?[\pL_][\pL\pN_.-]* ?\}`)
+	placeholderInPath = regexp.MustCompile(`\{[^{}"]*\}`)
+	headerName        = regexp.MustCompile("^[\\w!#$%&'*+.^`|~-]+$")
+)
+
+func (w *World) checkRequest(at string, kind *operation, q Request) error {
+	known := kind.placeholders()
+	errs := []error{
+		w.checkPlaceholders(at+w.fieldIfPresent(at, ".request"), placeholderInPath.FindAllString(q.Path, -1), known),
+		w.checkPlaceholders(at+".body", placeholder.FindAllString(q.Body, -1), known),
+	}
+	for _, name := range slices.Sorted(maps.Keys(q.Header)) {
+		if !headerName.MatchString(name) {
+			return w.errorAt(at+".header."+name, "not a valid header name; for example: {Content-Type: text/plain}")
+		}
+		errs = append(errs, w.checkPlaceholders(at+".header."+name, placeholder.FindAllString(q.Header[name], -1), known))
+	}
+	if err := cmp.Or(errs...); err != nil {
+		return err
+	}
+	if _, err := q.build("host", kind, nemesis.Op{Key: "a", Value: "v1", Arg: "v2"}); err != nil {
+		return w.errorAt(at, "%q is not a valid method and path; for example: PUT /keys/{key}", q.Method+" "+q.Path)
+	}
+	switch {
+	case kind.Value && q.Body != "" && !q.mentions("{value}"):
+		return w.errorAt(at+".body", `the request never sends {value}; for example: body: '{"value": "{value}"}'`)
+	case kind.Arg != nil && !q.mentions("{old}"):
+		return w.errorAt(at, "the request never sends {old}, the expected value; for example: PUT /keys/{key}?old={old}")
+	case kind.reads:
+		return w.checkAnswer(at+".answer", q)
+	}
+	return nil
+}
+
+// fieldIfPresent returns the suffix if the file has that field below path.
+func (w *World) fieldIfPresent(path, suffix string) string {
+	if w.lines[path+suffix] == 0 {
+		return ""
+	}
+	return suffix
+}
+
+func (w *World) checkAnswer(at string, q Request) error {
+	e := q.Extract
+	if err := cmp.Or(w.checkPlaceholders(at, placeholder.FindAllString(q.Answer, -1), []string{"{key}", "{value}"}),
+		w.checkPlaceholders(at+".json", placeholder.FindAllString(e.JSON, -1), []string{"{key}"})); err != nil {
+		return err
+	}
+	switch {
+	case e.JSON != "" && e.Regexp.Regexp != nil, q.Answer != "" && e.isSet(), e.Optional && !e.isSet():
+		return w.errorAt(at, "needs exactly one of json and regexp; for example: answer: {json: value}")
+	case e.Regexp.Regexp != nil && e.Regexp.NumSubexp() == 0:
+		return w.errorAt(at+".regexp", `needs a group around the value; for example: regexp: 'value=(\w*)'`)
+	case q.Answer != "" && strings.Count(q.Answer, "{value}") != 1:
+		return w.errorAt(at, `must contain {value} once; for example: answer: '{"value":"{value}"}'`)
+	}
+	return nil
+}
+
+func (w *World) checkPlaceholders(path string, used, known []string) error {
+	for _, name := range used {
+		if !slices.Contains(known, name) {
+			return w.errorAt(path, "%s is no placeholder here; use %s (the placeholders are {key}, {value} in writes, and {old} in a cas)",
+				name, strings.Join(known, " or "))
+		}
+	}
+	return nil
+}
+
+// warnings are about placeholders in arguments and variables that are not replaced. That is no error: the program may want them.
+func (w *World) warnings() (list []error) {
+	scan := func(path string, args Words, env map[string]string) {
+		for _, part := range []struct {
+			field string
+			texts []string
+		}{{"args", args}, {"env", slices.Sorted(maps.Values(env))}} {
+			for _, name := range placeholder.FindAllString(strings.Join(part.texts, " "), -1) {
+				if name != "{name}" && name != "{address}" {
+					list = append(list, w.errorAt(path+part.field, "%s is passed on literally; the placeholders here are {name} and {address}", name))
+				}
+			}
+		}
+	}
+	scan("", w.Args, w.Env)
+	for _, n := range w.Nodes {
+		scan("nodes."+n.Name+".", n.Args, n.Env)
+	}
+	return list
+}

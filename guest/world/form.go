@@ -1,0 +1,242 @@
+package world
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"regexp/syntax"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/seedbed-sim/seedbed/internal/yamlform"
+	"github.com/seedbed-sim/seedbed/nemesis"
+)
+
+// The form of seedbed.yaml. It validates the shape of each value, and generates docs/seedbed.schema.json. World.Check validates the
+// meaning, choices included, since a world that is built in Go needs that too.
+
+type (
+	form  = yamlform.Form
+	field = yamlform.Field
+)
+
+func worldForm() *form {
+	return &form{Example: "{program: ./cmd/server, nodes: 3}", Fields: []field{
+		required("program", "A main package, relative to this file, or a file made by seedbed build.", textForm("./cmd/server")),
+		optional("tags", "Build tags, for the program and the workload.", orList(textForm("enable_antithesis_sdk"))),
+		required("nodes", "The number of nodes, or their names with per-node settings.", nodesForm()),
+		optional("args", "Arguments of each node. {name} and {address} are the node's own.", wordsForm()),
+		optional("env", "Environment variables of each node.", envForm()),
+		optional("files", "Read-only files of each node: the path on the node, and the local file with its content.",
+			mapForm("{/etc/server.conf: server.conf}", textForm("server.conf"))),
+		optional("memory", "Memory limit of each program, at most 1GB.", sizeForm()),
+		optional("restart", "With boot, a program that exits is not restarted until its machine reboots.", choiceForm(restarts)),
+		optional("independent_nodes", "The nodes are not expected to communicate with each other.", flagForm()),
+		optional("allow_panics", "Panics that are no finding: true for all, or rules.", panicsForm()),
+		optional("output", "Rules for the lines that programs print.", listForm(lineForm())),
+		optional("clients", "HTTP clients.", clientsForm()),
+		optional("maelstrom", "A Maelstrom workload, in place of clients.", maelstromForm()),
+		optional("workload", "A client program, which exits with 0 if all responses were correct.", form{
+			Example: "{program: ./workload}", Fields: []field{
+				optional("program", "A main package, as for the nodes.", textForm("./workload")),
+				optional("args", "Its arguments.", wordsForm()),
+				optional("env", "Its environment variables.", envForm()),
+			}}),
+		optional("faults", "The faults to inject.", faultsForm()),
+		optional("recovery", "How long the cluster may take to serve clients after the last fault. Default: 1m.", durationForm("2m")),
+	}}
+}
+
+func nodesForm() form {
+	f := integerForm("3", "a number of nodes", 1, mostNodes)
+	f.Example = "3, or {n1: {args: -first}, n2: {}}"
+	f.Values = &form{Example: "{args: -first}", Fields: []field{
+		optional("args", "Arguments that follow the common ones.", wordsForm()),
+		optional("env", "Environment variables, which override the common ones.", envForm()),
+		optional("delay", "Time until the program starts for the first time.", durationForm("3s")),
+	}}
+	return f
+}
+
+func lineForm() form {
+	return form{Example: "{match: became leader, role: leader}", Fields: []field{
+		required("match", "A regular expression.", patternForm(`'became leader at term (\d+)'`)),
+		optional("fact", "The fact that a matching line emits. Faults can wait for it.", textForm("BecameLeader")),
+		optional("role", "The role that the node has from then on. Faults can target it.", textForm("leader")),
+		optional("never", "The invariant that a matching line violates.", textForm("no data is lost")),
+		optional("excuse", "A condition under which the line does not violate it.", choiceForm(excuses)),
+		optional("one_node", "The invariant that no two nodes print the same captured values.", textForm("one leader per term")),
+	}}
+}
+
+func panicsForm() form {
+	rule := form{Example: "{excuse: disk}", Fields: []field{
+		optional("match", "A regular expression for the panic's message or stack. Default: any panic.", patternForm("failed to sync")),
+		optional("excuse", "A condition that must hold too.", choiceForm(excuses)),
+	}}
+	f := orList(rule)
+	f.Scalar, f.Example = flagForm().Scalar, "true, or {excuse: disk}, or [{match: failed to sync}]"
+	return f
+}
+
+func clientsForm() form {
+	return form{Example: "{port: 8080, operations: {put: 'PUT /{key}', get: 'GET /{key}'}}", Fields: []field{
+		optional("port", "The port of the servers.", integerForm("8080", "a port", 0, 65535)),
+		optional("model", "The data type that the cluster implements. Default: keys.", choiceForm(modelNames())),
+		optional("operations", "The request of each operation of the model.", mapForm("{get: 'GET /keys/{key}'}", requestForm())),
+		optional("refused", "Statuses which guarantee that a request had no effect.", statusesForm()),
+		optional("absent", "Statuses for a missing key or a failed comparison. Default: 404.", statusesForm()),
+		optional("timeout", "Timeout of a request. Default: 5s.", durationForm("5s")),
+	}}
+}
+
+func requestForm() form {
+	line := checkedForm("PUT /keys/{key}", yamlform.Schema{Type: []string{"string"}, Pattern: `^[^ ]* /`}, func(text string) error {
+		if _, path, _ := strings.Cut(text, " "); !strings.HasPrefix(path, "/") {
+			return fmt.Errorf("%q is not a method and a path", text)
+		}
+		return nil
+	})
+	answer := textForm(`'{"value":"{value}"}', or {json: value}, or {regexp: 'value=(\w*)'}`)
+	answer.Fields = []field{
+		optional("json", "The path of a JSON field, with dots between keys and indexes.", textForm("kvs.0.value")),
+		optional("regexp", "A regular expression whose first group is the value.", patternForm(`'value=(\w*)'`)),
+		optional("optional", "A response without that field or match means that the key is absent.", flagForm()),
+	}
+	long := line
+	long.Fields = []field{
+		required("request", "Method and path.", line),
+		optional("header", "Request headers.", mapForm("{Accept: text/plain}", textForm("text/plain"))),
+		optional("body", "Request body. Default: the value, if the operation has one.", textForm(`'{"value": "{value}"}'`)),
+		optional("answer", "Where the value is in the response to a read. Default: the whole body.", answer),
+	}
+	return long
+}
+
+func maelstromForm() form {
+	f := textForm("broadcast")
+	f.Fields = []field{
+		required("workload", "The name of a Maelstrom workload.", textForm("txn-list-append")),
+		optional("consistency", "The isolation level of transactions. Default: strict-serializable.", textForm("read-committed")),
+		optional("availability", "The share of operations that must succeed: total, or from 0 to 1.", textForm("total")),
+	}
+	return f
+}
+
+func faultsForm() form {
+	kind := choiceForm(nemesis.FaultNames())
+	kind.Example = "sync_error"
+	return form{Example: "{with: [sync_error], time: 30s}", Fields: []field{
+		optional("with", "Kinds of faults to add.", listForm(kind)),
+		optional("without", "Kinds of faults to leave out.", listForm(kind)),
+		optional("time", "Length of the fault phase. Default: 20s.", durationForm("30s")),
+		optional("calm", "Time without faults in which the cluster forms.", durationForm("10s")),
+		optional("all_end", "Every fault ends. Otherwise a minority of the nodes may stay broken.", flagForm()),
+		optional("lying_sync", "Every fsync reports success and does nothing.", flagForm()),
+	}}
+}
+
+func required(name, doc string, f form) field {
+	return field{Name: name, Doc: doc, Required: true, Form: f}
+}
+func optional(name, doc string, f form) field { return field{Name: name, Doc: doc, Form: f} }
+
+func listForm(item form) form                 { return form{Example: "[" + item.Example + "]", Items: &item} }
+func mapForm(example string, value form) form { return form{Example: example, Values: &value} }
+
+// orList accepts a list of values where f accepts one.
+func orList(f form) form {
+	item := f
+	f.Items = &item
+	return f
+}
+
+// anyScalar is the schema of a text: unquoted numbers and booleans are read as they are written.
+var anyScalar = yamlform.Schema{Type: []string{"string", "number", "boolean"}}
+
+func textForm(example string) form {
+	return form{Example: example, Scalar: &yamlform.Scalar{Schema: anyScalar}}
+}
+
+func checkedForm(example string, schema yamlform.Schema, check func(text string) error) form {
+	return form{Example: example, Scalar: &yamlform.Scalar{Schema: schema, Check: func(n *yaml.Node) error {
+		return check(n.Value)
+	}}}
+}
+
+func choiceForm(choices []string) form {
+	return form{Example: choices[0], Scalar: &yamlform.Scalar{Schema: yamlform.Schema{Type: []string{"string"}, Enum: choices}}}
+}
+
+func envForm() form { return mapForm("{LOG_LEVEL: debug}", textForm("debug")) }
+
+func wordsForm() form {
+	f := checkedForm(`-id {name} -motd "good morning"`, anyScalar, func(text string) error {
+		_, err := splitWords(text)
+		return err
+	})
+	f.Items = new(textForm("'-verbose'"))
+	return f
+}
+
+func flagForm() form {
+	return form{Example: "true", Scalar: &yamlform.Scalar{Schema: yamlform.Schema{Type: []string{"boolean"}}, Check: func(n *yaml.Node) error {
+		if n.Decode(new(bool)) != nil {
+			return fmt.Errorf("%q is neither true nor false", n.Value)
+		}
+		return nil
+	}}}
+}
+
+func integerForm(example, noun string, least, most int) form {
+	schema := yamlform.Schema{Type: []string{"integer"}, Minimum: &least, Maximum: &most}
+	return form{Example: example, Scalar: &yamlform.Scalar{Schema: schema, Check: func(n *yaml.Node) error {
+		n.Tag, n.Style = "", 0 // a number in quotes is a number
+		var value int
+		if n.Decode(&value) != nil || n.ShortTag() != "!!int" || value < least || value > most {
+			return fmt.Errorf("%q is not %s from %d to %d", n.Value, noun, least, most)
+		}
+		return nil
+	}}}
+}
+
+func statusesForm() form { return orList(integerForm("503", "an HTTP status", 100, 599)) }
+
+func durationForm(example string) form {
+	schema := yamlform.Schema{Type: []string{"string"}, Pattern: `^(0|([0-9]*\.?[0-9]+(ns|us|µs|ms|s|m|h))+)$`}
+	return form{Example: example, Scalar: &yamlform.Scalar{Schema: schema, Check: func(n *yaml.Node) error {
+		n.Tag = "!!str" // the decoder refuses a plain 0
+		d, err := time.ParseDuration(n.Value)
+		switch _, notNumber := strconv.ParseFloat(n.Value, 64); {
+		case err != nil && notNumber == nil:
+			return fmt.Errorf("%[1]s has no unit: write %[1]ss for seconds, or use ms, m or h", n.Value)
+		case err != nil:
+			return fmt.Errorf("%q is not a duration, which is a number followed by ms, s, m or h", n.Value)
+		case d < 0:
+			return fmt.Errorf("%s is negative", n.Value)
+		}
+		return nil
+	}}}
+}
+
+func sizeForm() form {
+	schema := yamlform.Schema{Type: []string{"string"}, Pattern: `^[0-9]+ *[KMGkmg]([iI]?[bB])?$`}
+	return checkedForm("256MB", schema, func(text string) error {
+		_, err := parseSize(text)
+		return err
+	})
+}
+
+func patternForm(example string) form {
+	return checkedForm(example, anyScalar, func(text string) error {
+		_, err := regexp.Compile(text)
+		if wrong := new(syntax.Error); errors.As(err, &wrong) {
+			return fmt.Errorf(`%q is not a regular expression in Go's syntax (%s at %q): escape literal characters with \`,
+				text, wrong.Code, wrong.Expr)
+		}
+		return err
+	})
+}

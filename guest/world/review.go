@@ -1,0 +1,151 @@
+package world
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// A sweep whose runs exercised nothing is no pass. Runs count the evidence under the names below, and review reads the sums.
+const (
+	workloadConnects = "the workload reaches a node"
+	casSwaps         = "a cas swaps"
+
+	unknownStatus    = "unknown outcome: HTTP " // and the status
+	recoveredMessage = "recovered panic: "      // and its symptom
+	allowedMessage   = "allowed panic: "        // likewise
+)
+
+func nodeConnects(n Node) string { return n.Name + " communicates with another node" }
+
+func ruleMatches(i int, l Line) string { return fmt.Sprintf("output[%d] matches: %s", i, l.Match) }
+
+// mustMatch is false for a rule that only forbids a line.
+func (l Line) mustMatch() bool { return l.OneNode != "" || l.Fact != "" || l.Role != "" }
+
+// expectsContact is false for Maelstrom, some of whose workloads need no messages between nodes.
+func (w *World) expectsContact() bool {
+	return len(w.Nodes) > 1 && !w.IndependentNodes && w.Maelstrom.Workload == ""
+}
+
+// watchContacts returns the function to call when two nodes have communicated.
+func (w *World) watchContacts(r *harness.Run) func(a, b sim.NodeID) {
+	if !w.expectsContact() {
+		return func(_, _ sim.NodeID) {}
+	}
+	counts := make([]func(), len(w.Nodes))
+	for i, n := range w.Nodes {
+		counts[i] = r.Situation(nodeConnects(n))
+	}
+	return func(a, b sim.NodeID) {
+		if a != b && int(max(a, b)) <= len(counts) {
+			counts[a-1]()
+			counts[b-1]()
+		}
+	}
+}
+
+// review is the scenario's Review. nodes are the options of the nodes.
+func (w *World) review(t *harness.Tally, nodes []guest.Options) []harness.Remark {
+	never := t.Uncovered()
+	// Runs that stop at a violation may stop before anything has happened.
+	if t.Valid == 0 {
+		never = nil
+	}
+	return slices.Concat(w.reviewContacts(never, nodes), w.reviewRules(t, never), w.reviewClients(t, never),
+		remarkOnCounts(t, recoveredMessage, "recovered panics", "net/http recovered from panics in handlers; "+
+			"to make them findings, add the rule {match: 'panic serving', never: no handler panics} to output"),
+		remarkOnCounts(t, allowedMessage, "allowed panics", "programs panicked as the spec allows"))
+}
+
+func (w *World) reviewContacts(never []string, nodes []guest.Options) (remarks []harness.Remark) {
+	if slices.Contains(never, workloadConnects) {
+		remarks = append(remarks, harness.Remark{Fails: true, Summary: "the workload never reached a node",
+			Detail: "the workload never connected to a node, so it tested nothing; its command line is: " + joinWords(w.workloadArgs())})
+	}
+	var silent []string
+	var commands strings.Builder
+	for i, n := range w.Nodes {
+		if slices.Contains(never, nodeConnects(n)) {
+			silent = append(silent, n.Name)
+		}
+		fmt.Fprintf(&commands, "\n%s: %s", n.Name, joinWords(nodes[i].Args))
+	}
+	if len(silent) == 0 {
+		return remarks
+	}
+	who := strings.Join(silent, ", ")
+	if len(silent) == len(w.Nodes) {
+		who = "the nodes"
+	}
+	return append(remarks, harness.Remark{Fails: true, Summary: who + " never exchanged a packet", Detail: fmt.Sprintf(
+		"%s never exchanged a packet with a program on another node, so network faults tested nothing. "+
+			"Check the command lines, or set independent_nodes: true if that is intended:%s", who, &commands)})
+}
+
+func (w *World) reviewRules(t *harness.Tally, never []string) (remarks []harness.Remark) {
+	for i, l := range w.Output {
+		if slices.Contains(never, ruleMatches(i, l)) {
+			at := fmt.Sprintf("output[%d]", i)
+			remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: at + " never matched",
+				Detail: fmt.Sprintf("%s: no line of output matched %s, so the rule checked nothing", w.place(at), l.Match)})
+		}
+	}
+	return remarks
+}
+
+func (w *World) reviewClients(t *harness.Tally, never []string) (remarks []harness.Remark) {
+	c := w.Clients
+	if len(c.Operations) == 0 || c.Body != nil {
+		return nil
+	}
+	has := func(is func(o operation) bool) bool {
+		return slices.ContainsFunc(c.model().operations, func(o operation) bool {
+			_, used := c.Operations[o.Kind]
+			return used && is(o)
+		})
+	}
+	at := w.place("clients.operations")
+	if !has(func(o operation) bool { return !o.reads && !o.finds }) { // a delete or a cas needs something to be there
+		remarks = append(remarks, harness.Remark{Fails: true, Summary: "nothing was written",
+			Detail: at + ": no operation stores a value, so the history checks nothing; add a put, an append or an add"})
+	} else if slices.Contains(never, casSwaps) {
+		remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: "no cas succeeded",
+			Detail: at + ": every cas was answered with an absent status; check its request"})
+	}
+	if !has(func(o operation) bool { return o.reads || o.Arg != nil }) {
+		remarks = append(remarks, harness.Remark{Summary: "nothing was read",
+			Detail: at + ": no operation reads, so only availability is checked; add a get or a read"})
+	}
+	return append(remarks, remarkOnCounts(t, unknownStatus, "unknown outcomes", "clients took these HTTP statuses for unknown outcomes; "+
+		"list a status under clients.refused if it guarantees that the request had no effect")...)
+}
+
+// place names a field, with its line if the world was read from a file.
+func (w *World) place(path string) string {
+	if w.lines == nil {
+		return path
+	}
+	return fmt.Sprintf("line %d: %s", w.lines.Find(path), path)
+}
+
+// remarkOnCounts lists the counts whose names have a prefix, if there are any.
+func remarkOnCounts(t *harness.Tally, prefix, summary, advice string) []harness.Remark {
+	var kinds, lines []string
+	for _, name := range t.Counts() {
+		if kind, ok := strings.CutPrefix(name, prefix); ok {
+			kinds, lines = append(kinds, kind), append(lines, fmt.Sprintf("%s (%d×)", kind, t.Total(name)))
+		}
+	}
+	if len(kinds) == 0 {
+		return nil
+	}
+	if prefix == unknownStatus {
+		summary += ": HTTP " + strings.Join(kinds, ", ")
+	}
+	return []harness.Remark{{Summary: summary, Detail: advice + ":\n" + strings.Join(lines, "\n")}}
+}
