@@ -322,6 +322,12 @@ func (r *runner) print() error {
 	}
 	switch {
 	case r.failure == nil:
+		// One plan may well exercise little, for example after shrinking, so only a sweep fails for that.
+		for _, remark := range r.scenario.RemarksOn(res) {
+			if remark.Fails {
+				fmt.Fprintln(r.stderr, remarkText("warning", r.scenario.Name, remark))
+			}
+		}
 		return nil
 	case r.failure.Divergence == nil && res.Verdict == checkers.Valid:
 		return r.failure.WriteLast(r.stdout, res.Steps)

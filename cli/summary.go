@@ -199,7 +199,11 @@ func (s *sweep) printRemarks() error {
 			lines = append(lines, fmt.Sprintf("unknown: %s could not decide %s", name, countOf(p.Unknown, p.Seeds)))
 		}
 		for _, r := range p.Remarks() {
-			lines = append(lines, remarkText(name, r))
+			label := "note"
+			if r.Fails {
+				label = "not a pass"
+			}
+			lines = append(lines, remarkText(label, name, r))
 		}
 		for _, property := range p.Missing() {
 			lines = append(lines, fmt.Sprintf("never: %s has not shown %s in %d seeds", name, property, p.Seeds))
@@ -224,11 +228,7 @@ func (s *sweep) printRemarks() error {
 }
 
 // remarkText formats a remark on a scenario.
-func remarkText(scenario string, r harness.Remark) string {
-	label := "note"
-	if r.Fails {
-		label = "not a pass"
-	}
+func remarkText(label, scenario string, r harness.Remark) string {
 	return harness.Printable(fmt.Sprintf("%s: %s: %s", label, scenario, strings.ReplaceAll(r.Detail, "\n", "\n  ")))
 }
 

@@ -105,6 +105,13 @@ func (t *Tally) Remarks() []Remark {
 	return t.Scenario.Review(t)
 }
 
+// RemarksOn returns the remarks that a sweep of just this run would get.
+func (s *Scenario) RemarksOn(r *Result) []Remark {
+	t := NewTally(s)
+	t.add(r)
+	return t.Remarks()
+}
+
 // Floor is a lower bound for the median of a count over the seeds of a sweep.
 type Floor struct {
 	Count string // as in Contents

@@ -19,7 +19,7 @@ const steady = 3 * time.Second
 
 // life is what is known of a node's program.
 type life struct {
-	command []string
+	command string
 	said    string // its last line, which tells why it ends if it has not panicked
 	panics  panicLog
 	since   clock.Time // of the latest start
@@ -112,7 +112,7 @@ func awaitPrograms(r *harness.Run, lives []life) harness.Progress {
 				if l := &lives[id-1]; !runs(id) {
 					r.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf("exit code %d: %s", l.last.Code, symptomOf(l.last.Why))})
 					return fmt.Sprintf("%s's program has ended %d times, last with code %d: %s\ncommand line: %s",
-						r.Name(id), l.ends, l.last.Code, l.last.Why, joinWords(l.command))
+						r.Name(id), l.ends, l.last.Code, l.last.Why, l.command)
 				}
 			}
 			return ""

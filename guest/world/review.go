@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -56,16 +57,16 @@ func (w *World) review(t *harness.Tally, nodes []guest.Options) []harness.Remark
 	if t.Valid == 0 {
 		never = nil
 	}
-	return slices.Concat(w.reviewContacts(never, nodes), w.reviewRules(t, never), w.reviewClients(t, never),
+	return slices.Concat(w.reviewContacts(t, never, nodes), w.reviewRules(t, never), w.reviewClients(t, never),
 		remarkOnCounts(t, recoveredMessage, "recovered panics", "net/http recovered from panics in handlers; "+
 			"to make them findings, add the rule {match: 'panic serving', never: no handler panics} to output"),
 		remarkOnCounts(t, allowedMessage, "allowed panics", "programs panicked as the spec allows"))
 }
 
-func (w *World) reviewContacts(never []string, nodes []guest.Options) (remarks []harness.Remark) {
+func (w *World) reviewContacts(t *harness.Tally, never []string, nodes []guest.Options) (remarks []harness.Remark) {
 	if slices.Contains(never, workloadConnects) {
-		remarks = append(remarks, harness.Remark{Fails: true, Summary: "the workload never reached a node",
-			Detail: "the workload never connected to a node, so it tested nothing; its command line is: " + joinWords(w.workloadArgs())})
+		remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: "the workload never reached a node",
+			Detail: "the workload never connected to a node, so it tested nothing; its command line is: " + w.commandLine(w.workloadArgs())})
 	}
 	var silent []string
 	var commands strings.Builder
@@ -73,7 +74,7 @@ func (w *World) reviewContacts(never []string, nodes []guest.Options) (remarks [
 		if slices.Contains(never, nodeConnects(n)) {
 			silent = append(silent, n.Name)
 		}
-		fmt.Fprintf(&commands, "\n%s: %s", n.Name, joinWords(nodes[i].Args))
+		fmt.Fprintf(&commands, "\n%s: %s", n.Name, w.commandLine(nodes[i].Args))
 	}
 	if len(silent) == 0 {
 		return remarks
@@ -123,6 +124,14 @@ func (w *World) reviewClients(t *harness.Tally, never []string) (remarks []harne
 	}
 	return append(remarks, remarkOnCounts(t, unknownStatus, "unknown outcomes", "clients took these HTTP statuses for unknown outcomes; "+
 		"list a status under clients.refused if it guarantees that the request had no effect")...)
+}
+
+// commandLine shows arguments as a shell would take them. The program "." goes by the name of its directory.
+func (w *World) commandLine(args []string) string {
+	if dir, err := filepath.Abs(w.Folder); err == nil && args[0] == "." {
+		args = append([]string{filepath.Base(dir)}, args[1:]...)
+	}
+	return joinWords(args)
 }
 
 // place names a field, with its line if the world was read from a file.

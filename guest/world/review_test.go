@@ -144,10 +144,10 @@ func TestNodesThatNeverCommunicateAreNoPass(t *testing.T) {
 	} {
 		tally := sweepHabits(t, "nodes: "+nodes, 2)
 		assert.Equal(t, want, strings.Join(summaries(tally), "; "), nodes)
-		assert.Equal(t, want == "", tally.AsExpected(), nodes)
+		assert.Equal(t, !strings.Contains(want, "packet"), tally.AsExpected(), nodes)
 	}
 	detail := sweepHabits(t, "args: /data\nnodes: {n1: {}, n2: {args: [-join, a b]}}", 1).Remarks()[0].Detail
-	assert.True(t, strings.HasSuffix(detail, ":\nn1: . /data\nn2: . /data -join 'a b'"), detail)
+	assert.True(t, strings.HasSuffix(detail, ":\nn1: habits /data\nn2: habits /data -join 'a b'"), detail)
 }
 
 func TestOperationsThatCheckNothingAreReported(t *testing.T) {

@@ -214,7 +214,7 @@ func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Opti
 	contact := w.watchContacts(r)
 	for i := range nodes {
 		o := nodes[i]
-		lives[i].command = o.Args
+		lives[i].command = w.commandLine(o.Args)
 		o.Contact = func(peer sim.NodeID) { contact(sim.NodeID(i+1), peer) }
 		o.Line = func(env sim.Env, line string) {
 			lives[i].recordLine(r, line)

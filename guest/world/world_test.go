@@ -205,8 +205,8 @@ func TestNobodyLeadsWithoutAMajority(t *testing.T) {
 // The wait for all programs makes progress as long as one comes up, so that for the workload ends before it.
 func TestWhoWaitsInVainIsToldOfAProgramThatDoesNotRun(t *testing.T) {
 	for want, args := range map[string]Words{
-		`\): n2's program has ended \d+ times, last with code 2: panic: .*index out of range.*; the last that it said: I lead\ncommand line: \.$`: nil,
-		`\): n2's program has ended \d+ times, last with code 1: .*cannot lead; the last that it said: I lead\ncommand line: \. fails$`:           {"fails"},
+		`\): n2's program has ended \d+ times, last with code 2: panic: .*index out of range.*; the last that it said: I lead\ncommand line: leader$`: nil,
+		`\): n2's program has ended \d+ times, last with code 1: .*cannot lead; the last that it said: I lead\ncommand line: leader fails$`:           {"fails"},
 		`\): the last that it said: I lead$`: {"alone"},
 	} {
 		w := &World{Name: "down", Folder: "testdata/leader", Program: ".", Recovery: 10 * time.Second, AllowPanics: PanicRules{{}}}
