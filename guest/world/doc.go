@@ -12,5 +12,6 @@
 //	    put: PUT /keys/{key}
 //	    get: GET /keys/{key}
 //
-// and World.Scenario. The command seedbed takes such a file wherever it takes the name of a scenario.
+// and World.Scenario. The command seedbed takes such a file wherever it takes the name of a scenario. docs/seedbed-yaml.md
+// describes all fields.
 package world

@@ -2,6 +2,7 @@
 program: .
 nodes: 3
 args: -id {name} -http :8080 -raft {name}:7000 -data /data -servers n1=n1:7000,n2=n2:7000,n3=n3:7000
+allow_panics: {excuse: disk} # hashicorp/raft panics when it cannot save its term or its vote
 output:
   - {match: "^panic: log not found", never: no server lacks an entry of its log}
 clients:
