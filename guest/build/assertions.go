@@ -1,14 +1,13 @@
 package build
 
 import (
-	"bytes"
-	"go/ast"
-	"go/parser"
+	"fmt"
 	"go/token"
 	"os"
+	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -18,99 +17,89 @@ type Assertion struct {
 	Message string
 }
 
-// asserting are the packages whose functions are assertions.
-var asserting = []string{"github.com/seedbed-sim/seedbed/assert", "github.com/antithesishq/antithesis-sdk-go/assert"}
+const (
+	sdk = "github.com/antithesishq/antithesis-sdk-go/assert"
+	// Releases of the SDK differ in whether assertions are on by default. Each knows one of these build tags.
+	sdkOn, sdkOff = "enable_antithesis_sdk", "no_antithesis_sdk"
+)
 
-// findAssertions lists assertions in functions that the program can reach: the linker has dropped others.
+// asserting are the packages whose functions are assertions.
+var asserting = []string{"github.com/seedbed-sim/seedbed/assert", sdk}
+
+// findAssertions lists the assertions with constant messages whose calls are in the linked program. For tests it lists only those
+// of the tested module, as tests need not cover their dependencies.
 func (p *preparation) findAssertions(file string) (found []Assertion, err error) {
-	var program []byte // is read if there may be any
+	var program *linkedProgram // is read if there is a call to look for
+	sources := newSources(p.packages)
 	for _, l := range p.packages {
-		if slices.Contains(asserting, l.path()) || !slices.ContainsFunc(l.Imports, func(i string) bool { return slices.Contains(asserting, i) }) {
+		imports := slices.ContainsFunc(l.Imports, func(i string) bool { return slices.Contains(asserting, i) })
+		if !imports || slices.Contains(asserting, l.path()) || p.tests && l.modulePath() != p.main.modulePath() {
 			continue
 		}
-		if program == nil {
-			if program, err = os.ReadFile(file); err != nil {
-				return nil, err
-			}
-		}
-		for _, name := range l.GoFiles {
-			f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(l.Dir, name), nil, parser.SkipObjectResolution)
-			if err != nil {
-				continue // the go command has read it, and knows better
-			}
-			for _, c := range assertionsIn(f) {
-				if !slices.Contains(found, c.Assertion) && bytes.Contains(program, []byte("\x00"+symbol(l, c.by)+"\x00")) {
-					found = append(found, c.Assertion)
+		for _, c := range sources.assertionCalls(l) {
+			if program == nil {
+				if program, err = readLinked(file); err != nil {
+					return nil, err
 				}
+			}
+			// Live code may share its line with a dead call, but then the message is gone.
+			linked := program.hasString(c.Message) && program.hasLine(l.trimmedPath(c.file), c.line)
+			if linked && !slices.Contains(found, c.Assertion) && (c.table == "" || p.usesTable(program, l, c.table)) {
+				found = append(found, c.Assertion)
 			}
 		}
 	}
 	return found, nil
 }
 
-type madeAssertion struct {
-	Assertion
-	by string
-}
-
-func assertionsIn(f *ast.File) (list []madeAssertion) {
-	name := "" // of the package, in this file
-	for _, i := range f.Imports {
-		if path, _ := strconv.Unquote(i.Path.Value); slices.Contains(asserting, path) {
-			name = "assert"
-			if i.Name != nil {
-				name = i.Name.Name
-			}
-		}
-	}
-	for _, d := range f.Decls {
-		function, ok := d.(*ast.FuncDecl)
-		if !ok || name == "" {
+// usesTable reports whether linked code names a package-level map. The linker keeps the closures in such a map even if nothing uses it.
+func (p *preparation) usesTable(program *linkedProgram, owner *listed, table string) bool {
+	use := regexp.MustCompile(`\b` + table + `\b`)
+	declaration := regexp.MustCompile(`^\s*(var\s+)?` + table + `\b[^=(]*=\s*map\[`)
+	for _, l := range p.packages {
+		if l != owner && !(token.IsExported(table) && slices.Contains(l.Imports, owner.ImportPath)) {
 			continue
 		}
-		ast.Inspect(function, func(n ast.Node) bool {
-			call, ok := n.(*ast.CallExpr)
-			if !ok {
-				return true
-			}
-			if s, ok := call.Fun.(*ast.SelectorExpr); ok {
-				if x, ok := s.X.(*ast.Ident); ok && x.Name == name {
-					if a, ok := assertionOf(s.Sel.Name, call.Args); ok {
-						list = append(list, madeAssertion{a, nameOf(function)})
-					}
+		for _, file := range l.GoFiles {
+			source, _ := os.ReadFile(filepath.Join(l.Dir, file)) // a file that cannot be read proves no use
+			for i, line := range strings.Split(string(source), "\n") {
+				if use.MatchString(line) && !declaration.MatchString(line) && program.hasLine(l.trimmedPath(file), i+1) {
+					return true
 				}
 			}
-			return true
-		})
+		}
 	}
-	return list
+	return false
 }
 
-// assertionOf is what a call asserts. Its message is the first text among the arguments, but for what the condition may have.
-func assertionOf(function string, args []ast.Expr) (a Assertion, ok bool) {
-	first := 1
+// trimmedPath is the name that -trimpath gives a file of the package, without the module's version.
+func (l *listed) trimmedPath(file string) string {
+	if l.path() == l.ForTest+"_test" {
+		return path.Join(l.ForTest, file)
+	}
+	return path.Join(l.path(), file)
+}
+
+// lacksSDKTag reports whether the user's own code asserts with the Antithesis SDK, and those assertions are compiled out although
+// no tag asks for that.
+func (p *preparation) lacksSDKTag() bool {
+	compiledOut := func(l *listed) bool { return l.path() == sdk && slices.Contains(l.GoFiles, "assert_noop.go") }
+	asserts := func(l *listed) bool {
+		return l.Module != nil && l.Module.Version == "" && slices.Contains(l.Imports, sdk)
+	}
+	return !strings.Contains(p.tags, sdkOff) && slices.ContainsFunc(p.packages, compiledOut) && slices.ContainsFunc(p.packages, asserts)
+}
+
+// enableSDK keeps assertions from passing unchecked. Tests get the SDK's tag and are listed again. A program's tags are part of its
+// world, on which its plans depend, so it only gets a warning.
+func (p *preparation) enableSDK(list func() error) error {
 	switch {
-	case function == "Reachable":
-		a.Kind, first = function, 0
-	case function == "AlwaysOrUnreachable":
-		return a, false
-	case strings.HasPrefix(function, "Always"):
-		a.Kind = "Always"
-	case strings.HasPrefix(function, "Sometimes"):
-		a.Kind = "Sometimes"
-	default:
-		return a, false
+	case !p.lacksSDKTag():
+	case p.tests:
+		p.tags = strings.Join(append(strings.FieldsFunc(p.tags, func(c rune) bool { return c == ',' || c == ' ' }), sdkOn), ",")
+		return list()
+	case p.stderr != nil:
+		fmt.Fprintf(p.stderr, "warning: assertions of the Antithesis SDK are not checked without the build tag %s\n", sdkOn)
 	}
-	if strings.Contains(function, "Than") { // AlwaysGreaterThan and the like compare two
-		first = 2
-	}
-	if first >= len(args) {
-		return a, false
-	}
-	text, ok := args[first].(*ast.BasicLit)
-	if !ok || text.Kind != token.STRING {
-		return a, false
-	}
-	a.Message, _ = strconv.Unquote(text.Value)
-	return a, true
+	return nil
 }

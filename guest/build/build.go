@@ -109,14 +109,21 @@ func prepare(ctx context.Context, options Options) (_ *preparation, err error) {
 	}
 	defer t.cache.releaseOnError(&err)
 	p := &preparation{toolchain: t, start: start, tags: options.Tags, tests: options.Tests}
-	if options.Tags != "" {
-		p.flags = []string{"-tags=" + options.Tags}
-	}
 	pkg := options.Package
 	if pkg == "" {
 		pkg = "."
 	}
-	if p.packages, err = t.list(ctx, pkg, p.listing()); err != nil {
+	list := func() (err error) {
+		if p.tags != "" {
+			p.flags = []string{"-tags=" + p.tags}
+		}
+		p.packages, err = t.list(ctx, pkg, p.listing())
+		return err
+	}
+	if err := list(); err != nil {
+		return nil, err
+	}
+	if err := p.enableSDK(list); err != nil {
 		return nil, err
 	}
 	if err := p.choose(pkg); err != nil {

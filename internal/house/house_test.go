@@ -61,10 +61,11 @@ var rules = []rule{
 	{pkg: "guest/files", ours: "guest/wasi sim clock", linted: true},
 	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"}, // which only its tests import
 	{pkg: "guest", ours: "clock disksim guest/files guest/tcp guest/udp guest/wasi guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
-	{pkg: "guest/world", ours: "checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build", ours: "internal/cache"},                 // runs the go command, and knows no world
-	{pkg: "guest/suite", ours: "guest disksim netsim sim clock"}, // of tests
+	{pkg: "guest/world", ours: "internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/build", ours: "guest/wasm internal/cache"},                          // runs the go command, and knows no world
+	{pkg: "guest/suite", ours: "internal/assertions guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
 	{pkg: "harness/measure", others: "github.com/spf13/pflag gonum.org/v1/plot"},

@@ -1,0 +1,4 @@
+// Package dotted has a message.
+package dotted
+
+const Dotted = "live: dot imports"
