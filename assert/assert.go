@@ -4,12 +4,12 @@
 //	assert.Always(balance >= 0, "nobody owes anything", map[string]any{"account": name, "balance": balance})
 //	assert.Sometimes(retries > 0, "a payment is tried again", nil)
 //
-// The message is a property's name, so write it as a text in quotes: then a world knows of it before it is reached. Functions and their
+// The message is a property's name, so make it a constant: then a world knows of it before it is reached. Functions and their
 // parameters are those of the Antithesis SDK for Go. Programs that have that already need nothing from here.
 package assert
 
 // Always says that condition holds whenever the program comes here, and that it comes here in some run. A run in which it does not hold has
-// failed, and ends.
+// failed, and ends. Under seedbed test, the test that comes here fails.
 func Always(condition bool, message string, details map[string]any) {
 	tell("always", "Always", condition, message, details)
 }

@@ -7,18 +7,25 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // world is where the nodes of a simulated world listen. It is nil elsewhere.
 var world, _ = os.OpenFile("/dev/seedbed", os.O_WRONLY, 0)
 
-// told are messages that the world has heard of, with how their conditions were: it needs to be told once.
+// told has the outcomes that the world has heard of: it needs to be told once.
 var told sync.Map
 
 type outcome struct {
-	message   string
-	condition bool
+	display, message string
+	condition        bool
 }
+
+// repeats counts violations that were told again. A world ends at the first one, but tests go on, and each test that violates an
+// assertion must fail. The limit keeps a violation in a loop from flooding the run.
+var repeats atomic.Int64
+
+const mostRepeats = 10_000
 
 // assertion is in the form that the Antithesis SDK gives it.
 type assertion struct {
@@ -41,7 +48,8 @@ func tell(kind, display string, condition bool, message string, details map[stri
 	if world == nil {
 		return
 	}
-	if _, known := told.LoadOrStore(outcome{message, condition}, true); known {
+	violated := !condition && kind != "sometimes"
+	if _, known := told.LoadOrStore(outcome{display, message, condition}, true); known && (!violated || repeats.Add(1) > mostRepeats) {
 		return
 	}
 	a := assertion{Hit: true, Type: kind, Display: display, Message: message, Condition: condition}

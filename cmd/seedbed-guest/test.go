@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -29,6 +28,8 @@ run, what select chooses, how maps are walked, what is drawn at random and how l
 Packages are named as for "go test": ./store, ./... or an import path; without any, it is the one in this folder. Flags may have one dash or
 two. What follows -args is for the tests.
 
+A test fails if it violates an assertion of package assert or of the Antithesis SDK.
+
 Exit codes: 0 all pass; 1 a test fails, or a package cannot be compiled; 2 wrong usage, or no package has tests; 3 one seed gave two results.
 
 Usage:
@@ -44,14 +45,15 @@ Flags:
 
 // testing is one call of the command.
 type testing struct {
-	build   build.Options
-	seeds   seeds.Ranges
-	verbose bool
-	stop    bool // after the first seed that fails
-	suite   suite.Suite
-	again   []string // flags that repeat a run, but for its seed
-	stdout  io.Writer
-	code    int
+	build    build.Options
+	seeds    seeds.Ranges
+	verbose  bool
+	stop     bool // after the first seed that fails
+	filtered bool // some tests may be left out, so assertions need not be reached
+	suite    suite.Suite
+	again    []string // flags that repeat a run, but for its seed
+	stdout   io.Writer
+	code     int
 }
 
 func runTest(args []string, stdout, stderr io.Writer) (code int, err error) {
@@ -132,6 +134,7 @@ func (t *testing) read(args []string) (patterns []string, err error) {
 		return nil, err
 	}
 	t.suite.Timeout = *timeout
+	t.filtered = f.Changed("run") || f.Changed("skip")
 	for _, name := range []string{"run", "skip", "short", "shuffle", "parallel"} {
 		t.suite.Args = append(t.suite.Args, "-test."+name+"="+f.Lookup(name).Value.String())
 	}
@@ -199,12 +202,15 @@ func (t *testing) test(p build.Package) error {
 	if s.Files, err = suite.Files(p.Path, p.Folder, p.Module); err != nil {
 		return err
 	}
-	sum := summary{failed: map[string]int{}, unable: map[string]string{}}
+	sum := summary{failed: map[string]*failingTest{}, unable: map[string]string{}}
+	if !t.filtered {
+		sum.unmet = slices.Clone(built.Assertions)
+	}
 	progress := t.startProgress(p.Path)
 	defer progress.stop()
 	s.Begins = func(test string) { progress.test.Store(test) }
 	for r := range s.Runs(t.seeds.All(), min(runtime.GOMAXPROCS(0), int(min(t.seeds.Len(), 1<<20)))) {
-		sum.add(r)
+		unseen := sum.add(r)
 		progress.done.Add(1)
 		if !r.Passed() {
 			progress.failed.Add(1)
@@ -212,13 +218,10 @@ func (t *testing) test(p build.Package) error {
 		if t.verbose {
 			fmt.Fprintf(t.stdout, "=== SEED  %d\n%s\n", r.Seed, strings.Join(r.Lines, "\n"))
 		}
-		if r.Passed() {
-			continue
+		for _, f := range unseen {
+			fmt.Fprintf(t.stdout, "%s  again: %s\n", f.Report, t.repeat(p, r.Seed))
 		}
-		if sum.failures == 1 {
-			t.show(p, r)
-		}
-		if t.stop {
+		if t.stop && !r.Passed() {
 			break
 		}
 	}
@@ -232,71 +235,14 @@ func (t *testing) test(p build.Package) error {
 	return nil
 }
 
-// show prints the first failure, and the command that repeats it.
-func (t *testing) show(p build.Package, r *suite.Run) {
+// repeat is the command that repeats a run. It runs all its tests, since those before a failure decide what the failing one draws.
+func (t *testing) repeat(p build.Package, seed uint64) string {
 	name := p.Path
 	if here, err := os.Getwd(); err == nil {
 		if below, err := filepath.Rel(here, p.Folder); err == nil && filepath.IsLocal(below) {
 			name = "./" + strings.TrimPrefix(filepath.ToSlash(below), ".")
 		}
 	}
-	command := slices.Concat([]string{"seedbed test", strings.TrimSuffix(name, "/"), fmt.Sprint("--seeds ", r.Seed)}, t.again)
-	fmt.Fprintf(t.stdout, "%s  again: %s\n", r.Report(), strings.Join(command, " "))
-}
-
-// summary is what came of the seeds of a package.
-type summary struct {
-	runs, failures int
-	first, failure *suite.Run        // failure: the first that failed
-	failed         map[string]int    // tests, in so many runs
-	unable         map[string]string // tests, and the programs that they wanted to start
-	tests          bool              // there were some to run
-}
-
-func (s *summary) add(r *suite.Run) {
-	if s.runs++; s.first == nil {
-		s.first = r
-	}
-	s.tests = s.tests || len(r.Tests) > 0
-	for _, test := range r.Unable() {
-		s.unable[test.Name] = test.Starts
-	}
-	if r.Passed() {
-		return
-	}
-	if s.failures++; s.failure == nil {
-		s.failure = r
-	}
-	if len(r.Failed()) == 0 {
-		s.failed[r.What()]++
-	}
-	for _, test := range r.Failed() {
-		s.failed[test.Name]++
-	}
-}
-
-// write returns the exit code that the summary comes to.
-func (s *summary) write(w io.Writer, path string, took time.Duration) (code int) {
-	runs := "1 seed"
-	if s.runs > 1 {
-		runs = fmt.Sprintf("%d seeds", s.runs)
-	}
-	if !s.tests {
-		runs += ", no tests to run"
-	}
-	if s.failures == 0 {
-		fmt.Fprintf(w, "ok    %s  %s (%.1fs)\n", path, runs, took.Seconds())
-	} else {
-		code = 1
-		fmt.Fprintf(w, "FAIL  %s  %d of %s (%.1fs)\n", path, s.failures, runs, took.Seconds())
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.failed)) {
-		if s.runs > 1 {
-			fmt.Fprintf(w, "      %s fails with %d seeds\n", name, s.failed[name])
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.unable)) {
-		fmt.Fprintf(w, "      %s cannot run here: it starts another program, %s\n", name, s.unable[name])
-	}
-	return code
+	command := slices.Concat([]string{"seedbed test", strings.TrimSuffix(name, "/"), fmt.Sprint("--seeds ", seed)}, t.again)
+	return strings.Join(command, " ")
 }

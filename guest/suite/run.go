@@ -1,8 +1,6 @@
 package suite
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -20,6 +18,10 @@ type Run struct {
 	begins  func(test string)
 	current *Test // whom the next line belongs to
 	shown   *Test // whom the latest of Lines belongs to
+
+	held     map[assertion]bool
+	violated bool // an assertion was
+	orphaned bool // an assertion was violated, or the program crashed, outside all tests
 }
 
 // Test is a test or a subtest.
@@ -30,7 +32,11 @@ type Test struct {
 	Lines   []string
 	Starts  string // a program that it wanted to start, which no node can
 
-	parent *Test
+	parent     *Test
+	paused     bool     // by t.Parallel, and not yet continued
+	violated   bool     // an assertion, in it or in a subtest
+	violations []string // messages of those in itself
+	blamed     bool     // the program ended during the test, which is or may be the cause
 }
 
 // marker is what the testing package puts before its own words, when it is asked for them by -test.v=test2json.
@@ -80,7 +86,13 @@ func (r *Run) follow(line string) {
 			r.begins(name)
 		}
 	case "PAUSE", "CONT":
-		r.current = r.find(name)
+		if r.current = r.find(name); r.current != nil {
+			r.current.paused = what == "PAUSE"
+		}
+	case "PASS":
+		if r.violated {
+			line = "FAIL"
+		}
 	case "NAME":
 		r.current = r.find(name)
 		return
@@ -88,6 +100,9 @@ func (r *Run) follow(line string) {
 		outcome, ended, _ := strings.Cut(name, ": ")
 		name, took, _ := strings.Cut(ended, " (")
 		if t := r.find(name); t != nil {
+			if t.violated { // which the testing package does not know
+				line, outcome = strings.Replace(line, outcome, "FAIL", 1), "FAIL"
+			}
 			t.Outcome, t.Took = outcome, strings.TrimSuffix(took, ")")
 			r.current = t
 		}
@@ -119,68 +134,4 @@ func (t *Test) top() *Test {
 		t = t.parent
 	}
 	return t
-}
-
-// Failed are the tests that have failed, or did not end because the program did, without subtests.
-func (r *Run) Failed() (list []*Test) {
-	for _, t := range r.Tests {
-		if t.parent == nil && t.Starts == "" && r.failed(t) {
-			list = append(list, t)
-		}
-	}
-	return list
-}
-
-func (r *Run) failed(t *Test) bool { return t.Outcome == "FAIL" || t.Outcome == "" && r.End.Code != 0 }
-
-// Unable are the tests that failed after they wanted to start another program.
-func (r *Run) Unable() (list []*Test) {
-	for _, t := range r.Tests {
-		if t.parent == nil && t.Starts != "" && r.failed(t) {
-			list = append(list, t)
-		}
-	}
-	return list
-}
-
-// Passed reports whether nothing failed that could have succeeded.
-func (r *Run) Passed() bool { return r.End.Code == 0 || len(r.Failed()) == 0 && len(r.Unable()) > 0 }
-
-// What names what has failed: the first test, or the program where no test did.
-func (r *Run) What() string {
-	if failed := r.Failed(); len(failed) > 0 {
-		return failed[0].Name
-	}
-	return "the program"
-}
-
-// Report is what tests that have failed have printed, in the form of "go test".
-func (r *Run) Report() string {
-	var b strings.Builder
-	failed := r.Failed()
-	if len(failed) == 0 {
-		fmt.Fprintf(&b, "--- FAIL: the program ended with code %d  seed=%d\n", r.End.Code, r.Seed)
-		for _, line := range r.Lines {
-			fmt.Fprintf(&b, "    %s\n", line)
-		}
-	}
-	for _, t := range failed {
-		r.write(&b, t, "", fmt.Sprintf("  seed=%d", r.Seed))
-	}
-	if r.End.Why != "" && !slices.Contains(r.Lines, r.End.Why) {
-		fmt.Fprintf(&b, "    %s\n", r.End.Why)
-	}
-	return b.String()
-}
-
-func (r *Run) write(b *strings.Builder, t *Test, indent, also string) {
-	fmt.Fprintf(b, "%s--- FAIL: %s (%s)%s\n", indent, t.Name, cmp.Or(t.Took, "it has not ended"), also)
-	for _, line := range t.Lines {
-		fmt.Fprintf(b, "%s%s\n", indent, line)
-	}
-	for _, sub := range r.Tests {
-		if sub.parent == t && r.failed(sub) {
-			r.write(b, sub, indent+"    ", "")
-		}
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/internal/assertions"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -60,10 +61,12 @@ func (s *Suite) Run(seed uint64) *Run {
 	}
 	args := append([]string{s.Name, "-test.v=test2json", "-test.paniconexit0", "-test.timeout=" + timeout.String()}, s.Args...)
 	day := sim.NewStream(seed, "time of day").At(0) % uint64(24*time.Hour)
-	w.Add(s.Program.Nodes(guest.Options{
+	o := guest.Options{
 		Args: args, Env: append([]string{"PWD=" + s.Folder, "HOME=/tmp"}, s.Env...), Files: s.Files,
 		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.hear(line) },
-	}))
+	}
+	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) { r.hearAssertion(test, hit) })
+	w.Add(s.Program.Nodes(o))
 	limit := clock.Time(time.Duration(day) + timeout + farewell)
 	for more := true; more && !ended; {
 		more = w.Now() < limit && w.Step()
@@ -74,6 +77,7 @@ func (s *Suite) Run(seed uint64) *Run {
 	case !ended:
 		r.End = guest.Ended{Code: 2, Why: "it has not ended within " + timeout.String()}
 	}
+	r.blameEnd()
 	r.Hash = w.DeepHash()
 	for _, line := range r.Lines {
 		r.Hash = sim.Mix(r.Hash ^ sim.DeepHash(line))

@@ -1,20 +1,15 @@
 package world
 
 import (
-	"cmp"
-	"encoding/json"
 	"fmt"
-	"path"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/assertions"
 	"github.com/seedbed-sim/seedbed/sim"
 )
-
-// localOutput is the variable by which the Antithesis SDK learns where to write its assertions.
-const localOutput = "ANTITHESIS_SDK_LOCAL_OUTPUT"
 
 // Asserted is the fact that a program has come to an assertion for the first time with this condition.
 type Asserted struct {
@@ -29,51 +24,11 @@ func (a Asserted) String() string {
 	return fmt.Sprintf("%s %q: %t at %s", a.Kind, a.Message, a.Holds, a.where())
 }
 
-func (a Asserted) where() string {
-	if a.Details == "" {
-		return a.Place
-	}
-	return a.Place + ": " + a.Details
-}
+func (a Asserted) where() string { return assertions.Hit(a).Where() }
 
 // hearAssertions has a node listen to what its program asserts, if it does.
 func hearAssertions(p *guest.Program, o *guest.Options) {
-	sdk := p.Mentions(localOutput)
-	if !sdk && !p.Mentions(guest.AssertFile) {
-		return
-	}
-	if sdk {
-		o.Env = append(o.Env, localOutput+"="+guest.AssertFile)
-	}
-	o.Assert = func(env sim.Env, line string) {
-		var said struct {
-			Assertion *struct {
-				Hit       bool            `json:"hit"`
-				Display   string          `json:"display_type"`
-				Message   string          `json:"message"`
-				Condition bool            `json:"condition"`
-				Details   json.RawMessage `json:"details"`
-				Location  struct {
-					Function string `json:"function"`
-					Class    string `json:"class"`
-					File     string `json:"file"`
-					Line     int    `json:"begin_line"`
-				} `json:"location"`
-			} `json:"antithesis_assert"`
-		}
-		if json.Unmarshal([]byte(line), &said) != nil || said.Assertion == nil || !said.Assertion.Hit {
-			return // versions, guidance, and what the SDK knows of before it is reached
-		}
-		a, at := said.Assertion, said.Assertion.Location
-		function := at.Function
-		if at.Class != "" {
-			function = path.Base(at.Class) + "." + function
-		}
-		env.Emit(Asserted{
-			Kind: a.Display, Message: a.Message, Holds: a.Condition, Details: string(a.Details),
-			Place: fmt.Sprintf("%s:%d, in %s", path.Base(at.File), at.Line, cmp.Or(function, "no function")),
-		})
-	}
+	assertions.Listen(p, o, func(env sim.Env, _ string, hit assertions.Hit) { env.Emit(Asserted(hit)) })
 }
 
 // asserted is the property that an assertion is about.

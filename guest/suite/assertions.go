@@ -1,0 +1,58 @@
+package suite
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/internal/assertions"
+)
+
+type assertion struct{ kind, message string }
+
+// Held reports whether an assertion, as build.Program lists it, was reached with a true condition.
+func (r *Run) Held(kind, message string) bool { return r.held[assertion{kind, message}] }
+
+// hearAssertion fails the test that violates an assertion. The asserting goroutine descends from the test named creator.
+func (r *Run) hearAssertion(creator string, hit assertions.Hit) {
+	if hit.Holds {
+		if r.held == nil {
+			r.held = map[assertion]bool{}
+		}
+		r.held[assertion{hit.Kind, hit.Message}] = true
+	}
+	if !hit.Violated() {
+		return
+	}
+	line := fmt.Sprintf("    assertion failed: %s %q at %s", hit.Kind, hit.Message, hit.Where())
+	t := r.find(creator)
+	if running := r.running(); (t == nil || t.Outcome != "") && len(running) > 0 {
+		// A timer, or a goroutine that outlives its test, such as a shared server, works for the test that runs.
+		if t != nil {
+			line += " (in a goroutine that " + t.Name + " started)"
+		}
+		if t = r.current; !slices.Contains(running, t) {
+			t = running[len(running)-1]
+		}
+	}
+	r.violated = true
+	if t == nil {
+		r.orphaned = true
+	} else if slices.Contains(t.violations, hit.Message) {
+		return
+	} else {
+		t.violate(hit.Message)
+	}
+	current := r.current
+	r.current = t
+	r.print(line)
+	r.current = current
+}
+
+func (t *Test) violate(message string) {
+	t.violations = append(t.violations, message)
+	for ; t != nil; t = t.parent {
+		if t.violated = true; t.Outcome != "" {
+			t.Outcome = "FAIL"
+		}
+	}
+}

@@ -1,0 +1,88 @@
+// Package assertions decodes what real programs assert with package assert or the Antithesis SDK. It does not judge them: worlds
+// and test suites do.
+package assertions
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// localOutput is the variable by which the Antithesis SDK learns where to write its assertions.
+const localOutput = "ANTITHESIS_SDK_LOCAL_OUTPUT"
+
+// Hit is an assertion that a program has reached.
+type Hit struct {
+	Kind    string // such as Always or Unreachable
+	Message string
+	Holds   bool
+	Place   string // such as "store.go:31, in main.put"
+	Details string // JSON
+}
+
+// Violated reports whether this hit alone makes a run fail.
+func (h Hit) Violated() bool { return !h.Holds && h.Kind != "Sometimes" && h.Kind != "Reachable" }
+
+// Where is the place with the details.
+func (h Hit) Where() string {
+	if h.Details == "" {
+		return h.Place
+	}
+	return h.Place + ": " + h.Details
+}
+
+// Listen has a node report its program's assertions, if it has any. In a program of tests, test names the test that the asserting
+// goroutine belongs to; it is empty if that is unknown.
+func Listen(p *guest.Program, o *guest.Options, report func(env sim.Env, test string, hit Hit)) {
+	sdk := p.Mentions(localOutput)
+	if !sdk && !p.Mentions(guest.AssertFile) {
+		return
+	}
+	if sdk {
+		o.Env = append(o.Env, localOutput+"="+guest.AssertFile)
+	}
+	o.Assert = func(env sim.Env, line string) {
+		test, record, named := strings.Cut(line, "\x16") // see guest/build/_testing/os
+		if !named {
+			test, record = "", line
+		}
+		if hit, ok := decode(record); ok {
+			report(env, test, hit)
+		}
+	}
+}
+
+func decode(record string) (hit Hit, ok bool) {
+	var said struct {
+		Assertion *struct {
+			Hit       bool            `json:"hit"`
+			Display   string          `json:"display_type"`
+			Message   string          `json:"message"`
+			Condition bool            `json:"condition"`
+			Details   json.RawMessage `json:"details"`
+			Location  struct {
+				Function string `json:"function"`
+				Class    string `json:"class"`
+				File     string `json:"file"`
+				Line     int    `json:"begin_line"`
+			} `json:"location"`
+		} `json:"antithesis_assert"`
+	}
+	if json.Unmarshal([]byte(record), &said) != nil || said.Assertion == nil || !said.Assertion.Hit {
+		return hit, false // versions, guidance, and what the SDK knows of before it is reached
+	}
+	a, at := said.Assertion, said.Assertion.Location
+	function := at.Function
+	if at.Class != "" {
+		function = path.Base(at.Class) + "." + function
+	}
+	return Hit{
+		Kind: a.Display, Message: a.Message, Holds: a.Condition, Details: string(a.Details),
+		Place: fmt.Sprintf("%s:%d, in %s", path.Base(at.File), at.Line, cmp.Or(function, "no function")),
+	}, true
+}
