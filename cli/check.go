@@ -28,8 +28,9 @@ func (a *app) checkCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check FILE --model MODEL [--format FORMAT] [--level LEVEL] [--initial VALUE] [--nil MEANING] [--linearizable] [--fifo] [--total N] [--negative] [--read-to-end] [--at-least-once] [--steps N] [--page FILE] [--json]",
 		Short: "Judge a history that another tool has recorded.",
-		Long: `Judge what clients of any system did, as another tool has recorded it. FILE is - for standard input. It has an entry
-for each beginning and each end of an operation, in the order in which they happened, in one of four forms:
+		Long: `Judge what clients of any system did, as another tool has recorded it. FILE is - for standard input, and may be
+gzipped. It has an entry for each beginning and each end of an operation, in the order in which they happened, in one
+of four forms:
 
   edn           Jepsen's: {:index 0, :type :invoke, :process 0, :f :read, :value nil}
   json          the same, as elle-cli reads it: {"index":0, "type":"invoke", "process":0, "f":"read", "value":null}
@@ -40,14 +41,16 @@ Entries stand one after the other, in a list, or in a map that has it as its his
 not happened) or info (it may have, or may still). Processes are numbers or names; one that only ever informs is a nemesis,
 and passed over. Entries are in the order of their indices, else of their times, else of the file; for logs of many
 clients, put one after the other, they need times. Where a model has many objects, the key of one is a field "key", or the
-value is [key value]. A cas that fails without an error has found another value, unless reads fail so, too. Models,
-with their operations:
+value is [key value]. A cas that fails without an error has found another value, unless reads fail so, too. The string
+"4" differs from the number 4. A read with :final? true may not be stale. Models, with their operations:
 
 ` + list.String() + `
 Steps in what is printed are the entries' indices, or their numbers from 1 on; n3 is process 3.
 
 A million operations take about 1 GiB of memory, and transactions more; a history that does not fit is refused. An entry may
 have 64 MiB, and values be nested 100 deep.
+
+The verdict is unknown if nothing was checked, as in a set to which nothing was added, or if a search gave up.
 
 Exit codes: 0 valid; 1 invalid, or unknown; 2 the file cannot be read, or is no such history.`,
 		Example: a.examples(

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/checkers"
@@ -11,6 +12,7 @@ import (
 // bank is accounts that are read all at once.
 type bank struct {
 	names
+	amounts amounts
 	options checkers.BalanceOptions
 	initial string // what each account has at first; "": whatever the first read has
 }
@@ -26,11 +28,11 @@ func (c *bank) input(e *entry) (any, error) {
 			var ok bool
 			switch {
 			case key.isWord("from"):
-				t.From, ok = c.of(v)
+				t.From, ok = c.key(v)
 			case key.isWord("to"):
-				t.To, ok = c.of(v)
+				t.To, ok = c.key(v)
 			case key.isWord("amount"):
-				t.Amount, ok = v.wholeNumber()
+				t.Amount, ok = c.amounts.written(v)
 			default:
 				continue
 			}
@@ -54,7 +56,7 @@ func (c *bank) output(e *entry, op *sim.Op) (any, error) {
 	if e.value.kind() == list { // of accounts 0, 1, …
 		balances := make(checkers.Balances, 0, n)
 		for v := range e.value.items() {
-			amount, ok := v.wholeNumber()
+			amount, ok := c.amounts.read(v, op)
 			if !ok && !v.isNull() {
 				return nil, fmt.Errorf("account %d has %s; it should be a whole number", len(balances), v)
 			}
@@ -67,8 +69,8 @@ func (c *bank) output(e *entry, op *sim.Op) (any, error) {
 	}
 	balances := make(checkers.Balances, 0, n/2)
 	for key, v := range e.value.pairs() {
-		account, ok := c.of(key)
-		amount, ok2 := v.wholeNumber()
+		account, ok := c.key(key)
+		amount, ok2 := c.amounts.read(v, op)
 		if !ok || !ok2 && !v.isNull() {
 			return nil, fmt.Errorf("account %s has %s; it should be a whole number", key, v)
 		}
@@ -81,7 +83,22 @@ func (c *bank) judge(ops []*sim.Op) checkers.Result {
 	if each, err := strconv.ParseInt(c.initial, 10, 64); err == nil && !c.options.HasTotal {
 		c.options.Total, c.options.HasTotal = each*int64(accounts(ops)), true
 	}
-	return checkers.CheckBalances(c.options, ops)
+	return c.amounts.checkTypes(checkers.CheckBalances(c.options, ops))
+}
+
+func (c *bank) gap(ops []*sim.Op) gap {
+	switch {
+	case !slices.ContainsFunc(ops, mayHaveTransferred):
+		return gap{missing: "no transfer can have taken effect"}
+	case !c.options.HasTotal && countOK[checkers.BankRead](ops) == 1:
+		return gap{missing: "the only read has no other to be compared with; --total says what it should have"}
+	}
+	return gap{}
+}
+
+func mayHaveTransferred(op *sim.Op) bool {
+	_, ok := op.Input.(checkers.Transfer)
+	return ok && op.Outcome != sim.Fail
 }
 
 // accounts counts those that somebody names.

@@ -19,7 +19,6 @@ type broker struct {
 	b         strings.Builder
 	txns      bool // operations are transactions; otherwise each does one thing
 	groups    bool // clients subscribe; otherwise they assign
-	silent    bool // nobody tells of rebalances
 	mistake   string
 	logs      [][]*written
 	committed []int // by log: where the group begins
@@ -66,7 +65,7 @@ const brokerLogs = 3
 func worksAsBroker(seed uint64, mistake string) string {
 	b := &broker{Rand: rand.New(rand.NewPCG(seed, 1)), mistake: mistake, logs: make([][]*written, brokerLogs),
 		committed: make([]int, brokerLogs), owners: make([]*consumer, brokerLogs)}
-	b.txns, b.groups, b.silent = b.IntN(3) > 0, b.IntN(2) == 0, b.IntN(4) == 0
+	b.txns, b.groups = b.IntN(3) > 0, b.IntN(2) == 0
 	if mistake != "" {
 		b.groups = false
 	}
@@ -350,7 +349,7 @@ func (b *broker) crash(c *consumer) {
 
 func (b *broker) end(kind string, c *consumer) {
 	more := ""
-	if len(c.op.rebuilt) > 0 && !b.silent {
+	if len(c.op.rebuilt) > 0 {
 		more = fmt.Sprintf(":rebalance-log [{:keys %v}]", c.op.rebuilt)
 	}
 	b.tell(kind, c, c.op.f, "["+strings.Join(c.op.mops, " ")+"]", more)

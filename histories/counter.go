@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
@@ -11,8 +12,9 @@ import (
 // counter is a number that is added to.
 type counter struct {
 	names
-	late  bool // reads need not have all, unless they are final
-	final map[*sim.Op]bool
+	finals
+	amounts amounts
+	late    bool // reads need not have all, unless they are final
 }
 
 func (c *counter) input(e *entry) (any, error) {
@@ -22,7 +24,7 @@ func (c *counter) input(e *entry) (any, error) {
 	}
 	switch e.f {
 	case "add", "inc", "increment", "dec", "decrement":
-		n, ok := v.wholeNumber()
+		n, ok := c.amounts.written(v)
 		if e.f != "add" && v.isNull() {
 			n, ok = 1, true
 		}
@@ -48,22 +50,28 @@ func (c *counter) output(e *entry, op *sim.Op) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	n, ok := v.wholeNumber()
-	if !ok {
-		return nil, fmt.Errorf("read of %s; it should be a whole number", v)
-	}
-	if c.late && e.field("final?").isTrue() {
-		if c.final == nil {
-			c.final = make(map[*sim.Op]bool)
-		}
-		c.final[op] = true
+	n, ok := c.amounts.read(v, op)
+	if !ok && !v.isNull() { // a counter that does not exist yet is 0
+		return nil, fmt.Errorf("read of %s; it should be a whole number, or nil for 0", v)
 	}
 	return checkers.Sum(n), nil
 }
 
 func (c *counter) judge(ops []*sim.Op) checkers.Result {
 	if c.late {
-		return checkers.LateCounter(ops, func(op *sim.Op) bool { return c.final[op] })
+		return c.amounts.checkTypes(checkers.LateCounter(ops, func(op *sim.Op) bool { return c.final[op] }))
 	}
-	return checkers.Counter(ops)
+	return c.amounts.checkTypes(checkers.Counter(ops))
+}
+
+func (c *counter) gap(ops []*sim.Op) gap {
+	if !c.late {
+		return evidence{write: "add", read: "read"}.gap(ops)
+	}
+	// A read that may lag can always return 0.
+	ops = slices.DeleteFunc(slices.Clone(ops), func(op *sim.Op) bool { return !c.final[op] && op.Output == any(checkers.Sum(0)) })
+	if g := (evidence{write: "add", read: "read with :final? true"}).gap(ops); g.missing != "" || len(c.final) > 0 {
+		return g
+	}
+	return gap{missing: "no read has :final? true, so a lost add would go unnoticed", tolerated: true}
 }

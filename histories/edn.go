@@ -15,9 +15,10 @@ import (
 // Tags are passed over, and so is what has no meaning here, as the object of an exception: Jepsen prints some that no
 // reader takes.
 type ednParser struct {
-	tree *tree
-	data []byte
-	at   int
+	tree  *tree
+	data  []byte
+	at    int
+	field string // of the entry, in whose value an error is
 }
 
 // deepest is how deep values may be nested.
@@ -34,7 +35,7 @@ func (p *ednParser) begin(data []byte) {
 		data = bytes.ReplaceAll(data, hard, []byte{' '})
 	}
 	p.tree.reset()
-	p.data, p.at = data, 0
+	p.data, p.at, p.field = data, 0, ""
 }
 
 // value reads the next value.
@@ -156,12 +157,15 @@ func (p *ednParser) items(k kind, end byte, depth int) (int32, error) {
 		if p.data[p.at] == end {
 			p.at++
 			if k == dict && n%2 != 0 {
-				return 0, errors.New("a map has a key without a value")
+				return 0, fmt.Errorf("a map has a key without a value; its last item is %s", value{p.tree, last})
 			}
 			return at, nil
 		}
 		item, err := p.value(depth + 1)
 		if err != nil {
+			if k == dict && n%2 != 0 { // the outermost map comes last
+				p.field = excerpt(p.tree.nodes[last].text)
+			}
 			return 0, err
 		}
 		last = p.tree.hang(at, last, item)
@@ -188,8 +192,8 @@ func (p *ednParser) quoted() (int32, error) {
 			}
 			p.at = i + 1
 			var s string
-			if err := edn.Unmarshal(p.data[from:p.at], &s); err != nil {
-				return 0, fmt.Errorf("a text is not as it should be: %w", err)
+			if edn.Unmarshal(p.data[from:p.at], &s) != nil {
+				return 0, fmt.Errorf(`the string %s has an unknown escape; write a backslash as \\`, excerpt(p.data[from:p.at]))
 			}
 			return p.tree.add(node{kind: text, text: []byte(s)}), nil
 		}

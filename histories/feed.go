@@ -18,13 +18,12 @@ import (
 // The requests of Maelstrom's workload kafka are read as well: send of [key record] returns an offset, poll of {key offset}
 // begins at these offsets and returns {key [[offset record] …]}, and groups commit how far they are.
 type feed struct {
-	names
+	*names
 	logs    []*feedLog // in the order in which the file names them
 	named   map[string]*feedLog
 	records map[feedKey]*feedRecord
 
 	subscribed bool // somebody subscribes
-	rebalances bool // operations tell of rebalances, so that what they do not tell of was none
 }
 
 type feedKey struct {
@@ -84,8 +83,8 @@ type feedCommit struct {
 // feedMark is the input of what does neither.
 type feedMark string
 
-func newFeed() *feed {
-	return &feed{named: make(map[string]*feedLog), records: make(map[feedKey]*feedRecord)}
+func newFeed(n *names) *feed {
+	return &feed{names: n, named: make(map[string]*feedLog), records: make(map[feedKey]*feedRecord)}
 }
 
 func (c *feed) log(name string) *feedLog {
@@ -114,8 +113,8 @@ func (c *feed) input(e *entry) (any, error) {
 	switch e.f {
 	case "subscribe", "assign":
 		c.subscribed = c.subscribed || e.f == "subscribe"
-		keys, err := c.list(e.value)
-		if key, ok := c.of(e.value); ok {
+		keys, err := listOf(e.value, c.key)
+		if key, ok := c.key(e.value); ok {
 			keys = []string{key}
 		} else if err != nil {
 			return nil, fmt.Errorf("%s of %s; it should be a list of keys", e.f, e.value)
@@ -165,7 +164,7 @@ func listsMops(v value) bool {
 }
 
 func (c *feed) sends(key, v value) (*feedRecord, error) {
-	log, ok := c.of(key)
+	log, ok := c.key(key)
 	if !ok && key.at != 0 {
 		return nil, fmt.Errorf("a key is %s; it should be a number or a text", key)
 	}
@@ -215,7 +214,7 @@ func (c *feed) offsets(v value) ([]feedOffset, error) {
 	}
 	var all []feedOffset
 	for key, val := range v.pairs() {
-		log, ok := c.of(key)
+		log, ok := c.key(key)
 		offset, ok2 := val.wholeNumber()
 		if !ok || !ok2 {
 			return nil, fmt.Errorf("%s has the offset %s; it should be a number", key, val)
@@ -272,9 +271,8 @@ func newFeedDone(in *feedTxn) *feedDone {
 func (c *feed) done(e *entry, in *feedTxn) (*feedDone, error) {
 	d := newFeedDone(in)
 	if log := e.field("rebalance-log"); log.at != 0 {
-		c.rebalances = true
 		for event := range log.items() {
-			keys, err := c.list(event.get("keys"))
+			keys, err := listOf(event.get("keys"), c.key)
 			if err != nil {
 				return nil, fmt.Errorf("the log of rebalances has %s; it should be a list of {keys [key …]}", event)
 			}
@@ -346,14 +344,14 @@ func (c *feed) reply(d *feedDone, v, key value) error {
 		case v.kind() == dict && v.get("msgs").kind() == dict:
 			v = v.get("msgs")
 		case v.kind() == list:
-			log, _ := c.of(key)
+			log, _ := c.key(key)
 			return c.batch(d, 0, c.log(log), v)
 		}
 		return c.polls(d, 0, v)
 	}
 	if v.kind() == list && n == 3 && three[0].isWord("send") {
 		v = three[2]
-	} else if v.kind() == list && n == 2 && c.is(three[0], r.log.name) { // otherwise it is [offset record]
+	} else if v.kind() == list && n == 2 && c.isLog(three[0], r.log) { // otherwise it is [offset record]
 		v = three[1]
 	}
 	if v.kind() == list {
@@ -364,7 +362,7 @@ func (c *feed) reply(d *feedDone, v, key value) error {
 	}
 	offset, ok := v.wholeNumber()
 	switch {
-	case v.isNull() || c.is(v, r.name): // it returns the record, and not where it is
+	case v.isNull() || c.values.is(v, r.name): // it returns the record, and not where it is
 	case !ok || offset < 0:
 		return fmt.Errorf("send of %s returns %s; it should be the record's offset, a number from 0 on", quote(r.name), v)
 	default:
@@ -373,9 +371,13 @@ func (c *feed) reply(d *feedDone, v, key value) error {
 	return nil
 }
 
-func (c *feed) is(v value, name string) bool {
-	text, ok := c.of(v)
-	return ok && text == name
+// isLog reports whether a value, which may also be an offset, is the key of a log.
+func (c *feed) isLog(v value, l *feedLog) bool {
+	if v.tree.stringKeys {
+		spelling, ok := v.scalar(nil)
+		return ok && string(spelling) == l.name
+	}
+	return c.keys.is(v, l.name)
 }
 
 // polls reads {key [[offset record] …]}.
@@ -388,7 +390,7 @@ func (c *feed) polls(d *feedDone, poll int32, v value) error {
 		return fmt.Errorf("a poll has %s; it should be a map from keys to lists of [offset record]", v)
 	}
 	for key, items := range v.pairs() {
-		log, ok := c.of(key)
+		log, ok := c.key(key)
 		if !ok {
 			return fmt.Errorf("a key is %s; it should be a number or a text", key)
 		}
@@ -428,7 +430,7 @@ func (c *feed) commit(e *entry) (any, error) {
 	if v.kind() == dict {
 		v = v.get("keys")
 	}
-	keys, err := c.list(v)
+	keys, err := listOf(v, c.key)
 	if err != nil {
 		return nil, fmt.Errorf("list_committed_offsets of %s; it should be a list of keys", e.value)
 	}
@@ -533,7 +535,7 @@ func (c *feedCommit) String() string {
 }
 
 // judge says what is wrong, by the names that Jepsen has for it.
-func (c *feed) judge(ops []*sim.Op, o *Options) checkers.Result {
-	j := feedJudge{feed: c, options: o, ops: ops, found: make(map[string]*feedFinding)}
+func (c *feed) judge(ops []*sim.Op, o *Options, final map[*sim.Op]bool) checkers.Result {
+	j := feedJudge{feed: c, options: o, ops: ops, final: final, found: make(map[string]*feedFinding)}
 	return j.judge()
 }

@@ -44,6 +44,8 @@ type feedLog struct {
 	order    []feedSpot    // all that is known to have been there, by offset
 	top      int64         // up to where somebody has polled
 	thorough int64         // up to where somebody has polled who began at the beginning
+	final    *sim.Op       // the first final poll; nil: there is none
+	reread   bool          // a final poll began at the beginning
 }
 
 type feedSpot struct {
@@ -93,6 +95,7 @@ type feedJudge struct {
 	*feed
 	options *Options
 	ops     []*sim.Op
+	final   map[*sim.Op]bool
 	found   map[string]*feedFinding
 	unseen  feedUnseen
 	// repeated counts records that are at one more offset, and may be.
@@ -330,6 +333,7 @@ func (j *feedJudge) arrange(l *feedLog) {
 // feedReader is a process: where it is in which logs.
 type feedReader struct {
 	mode  string                   // subscribe or assign, whichever it did last
+	logs  []*feedLog               // that it named then
 	at    map[*feedLog]feedPlacing // what it polled last
 	whole map[*feedLog]bool        // logs that it has read from their beginnings
 	sent  map[*feedLog]*feedRecord // what it sent last
@@ -369,6 +373,8 @@ func (j *feedJudge) follow(op *sim.Op) {
 	case *feedTxn:
 		if d, ok := op.Output.(*feedDone); ok {
 			j.polls(p, op, d)
+			j.findRepeats(op, d)
+			j.noteFinalPoll(p, op, d)
 			j.sends(p, op, d)
 		}
 	}
@@ -386,7 +392,7 @@ func (p *feedReader) move(to *feedPlace, certain bool) {
 	maps.DeleteFunc(p.at, func(l *feedLog, _ feedPlacing) bool { return gone(l) })
 	maps.DeleteFunc(p.whole, func(l *feedLog, _ bool) bool { return gone(l) })
 	maps.DeleteFunc(p.sent, func(l *feedLog, _ *feedRecord) bool { return !slices.Contains(to.logs, l) })
-	p.mode = to.f
+	p.mode, p.logs = to.f, to.logs
 	for _, l := range to.logs {
 		if to.beginning && certain {
 			p.whole[l] = true
@@ -414,7 +420,7 @@ func (j *feedJudge) polls(p *feedReader, op *sim.Op, d *feedDone) {
 			w = j.enter(p, r.log, d, free)
 		}
 		here, ok := r.placed(polled.offset, op)
-		if ok && w.known && !w.exempt && !(free && w.poll != polled.poll && !j.rebalances) {
+		if ok && w.known && !w.exempt {
 			j.step(op, w, here, r)
 		}
 		if ok && !w.known && !free && here.index == 0 {
@@ -427,6 +433,7 @@ func (j *feedJudge) polls(p *feedReader, op *sim.Op, d *feedDone) {
 	case op.Outcome != sim.OK:
 		if d.missed || len(d.polled) > 0 {
 			clear(p.at) // it may have gone on, or back
+			clear(p.whole)
 		}
 	default:
 		for _, w := range j.within {
@@ -537,6 +544,9 @@ func (j *feedJudge) complete(l *feedLog) {
 			continue
 		case j.options.ReadToEnd:
 			j.find(unseenRecord, text(""), r.by)
+			continue
+		case l.final != nil && r.by.Return < l.final.Call && (l.reread || r.by.Call >= j.open):
+			j.find(unseenRecord, text(fmt.Sprintf(", though the final polls began only in step %d", l.final.Call)), r.by, l.final)
 			continue
 		case below:
 			j.unseen.taken = true

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -137,7 +138,9 @@ func TestAnomaliesOfLogs(t *testing.T) {
 			_, r, err := check(t, "log", rows(c.rows...), c.options)
 			require.NoError(t, err)
 			require.Equal(t, c.anomaly, r.Anomaly, r)
-			require.Equal(t, c.anomaly == "", r.Verdict == checkers.Valid, r)
+			require.Equal(t, c.anomaly != "", r.Verdict == checkers.Invalid, r)
+			polled := slices.ContainsFunc(c.rows, func(row string) bool { return strings.Contains(row, "poll") })
+			require.Equal(t, c.anomaly == "" && !polled, r.Verdict == checkers.Unknown, r)
 		})
 	}
 }

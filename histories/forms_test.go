@@ -185,12 +185,12 @@ func TestTables(t *testing.T) {
 	require.Equal(t, checkers.Put{Key: "k", Text: "two words"}, h.Ops[0].Input)
 	_, r, err = check(t, "multi-register", "process,type,f,value\n0,invoke,txn,\"[[\"\"read\"\", 1, null]]\"\n0,ok,txn,\"[[\"\"read\"\", 1, null]]\"\n", Options{})
 	require.NoError(t, err)
-	require.Equal(t, checkers.Valid, r.Verdict, "null of JSON: %v", r)
+	require.Equal(t, checkers.Unknown, r.Verdict, "null of JSON: %v", r)
 	_, r, err = check(t, "register", "0 :invoke :read null\n0 :ok :read null\n", Options{})
 	require.NoError(t, err)
-	require.Equal(t, checkers.Valid, r.Verdict, "null in a row: %v", r)
+	require.Equal(t, checkers.Unknown, r.Verdict, "null in a row: %v", r)
 	_, _, err = check(t, "register", "process,type,f\n0,invoke,write,1\n", Options{})
-	require.EqualError(t, err, "line 2: a row has 4 cells, and there are 3 columns; a cell that has a ',' should stand in quotes")
+	require.Equal(t, "line 2: a row has 4 cells, and there are 3 columns; a cell that has a ',' should stand in quotes", complaint(t, err))
 }
 
 // TestSorted has files as viewers of logs and spreadsheets leave them: the latest first, or sorted by type.
@@ -217,7 +217,7 @@ func TestWholeOperations(t *testing.T) {
 	verdict := func(model, text string) string {
 		_, r, err := check(t, model, text, Options{})
 		if err != nil {
-			return err.Error()
+			return complaint(t, err)
 		}
 		return r.Verdict.String() + " " + r.Anomaly
 	}
@@ -253,7 +253,7 @@ func TestSheets(t *testing.T) {
 		require.Len(t, h.Ops, 2)
 	}
 	_, _, err := check(t, "register", "0\t:invoke\t:write\t1\n0\t:okay\t:write\t1\n", Options{})
-	require.EqualError(t, err, `line 2: an operation is "0\t:okay\t:write\t1"; it should be: process, :type, :f and value, of which the type is invoke, ok, fail or info`)
+	require.Equal(t, `line 2: an operation is "0\t:okay\t:write\t1"; it should be: process, :type, :f and value, of which the type is invoke, ok, fail or info`, complaint(t, err))
 }
 
 // TestClientsWithThreads look like runs, but only together do they make sense: one reads what the other has written.
@@ -277,7 +277,8 @@ func TestClientsWithThreads(t *testing.T) {
 // TestRunsInOneLog are told apart by what Jepsen writes before each.
 func TestRunsInOneLog(t *testing.T) {
 	const before = "INFO  jepsen.util - "
-	run := "INFO  jepsen.core - Running test:\n{:name x}\n" + logOf("0\t:invoke\t:read\tnil\n0\t:ok\t:read\tnil\n0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n", before)
+	run := "INFO  jepsen.core - Running test:\n{:name x}\n" + logOf("0\t:invoke\t:read\tnil\n0\t:ok\t:read\tnil\n0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n"+
+		"0\t:invoke\t:read\tnil\n0\t:ok\t:read\t1\n", before)
 	h, r, err := check(t, "register", run+run, Options{})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, r)
@@ -323,7 +324,7 @@ func TestLogsOfClientsAreMerged(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "stale read", r.Anomaly)
 	_, _, err = check(t, "register", strings.ReplaceAll(writer+reader(1, 2), `"time": `, `"index": `), Options{})
-	require.EqualError(t, err, "line 5: another log begins here, as of another client; what of them happened first is known only if each entry has a time")
+	require.Equal(t, "line 5: another log begins here, as of another client; what of them happened first is known only if each entry has a time", complaint(t, err))
 }
 
 // TestClientsThatCountForThemselves have indices that begin anew for each, in a file that is in order.

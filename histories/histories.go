@@ -22,6 +22,9 @@
 // Maelstrom's; or without any, if no other in the file has such an error, and no read or write fails without one. One that fails
 // otherwise has not happened.
 //
+// A string and a number are different values and keys, even if they are spelled alike; a keyword equals the string of its name.
+// A read with :final? true may not be stale.
+//
 // What operations there are is up to the [Model].
 package histories
 
@@ -29,6 +32,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -55,10 +59,22 @@ type History struct {
 	Ops     []*sim.Op
 	Linear  *checkers.Model // that Linearizable has judged it by; nil: something else has
 	Notes   []string        // what was passed over, and what was taken for something else than it seems
+
+	refused []*sim.Op // that failed with an error which says what they found; checkers get them as answers
 }
 
-// Count is how many operations ended like this.
+// Count is how many operations ended like this. One that failed counts as such, even if its error says what it found and
+// [History.Ops] therefore has it as an answer.
 func (h *History) Count(o sim.Outcome) (n int) {
+	for _, op := range h.refused {
+		switch {
+		case op.Outcome != sim.OK:
+		case o == sim.OK:
+			n--
+		case o == sim.Fail:
+			n++
+		}
+	}
 	for _, op := range h.Ops {
 		if op.Outcome == o {
 			n++
@@ -67,8 +83,11 @@ func (h *History) Count(o sim.Outcome) (n int) {
 	return n
 }
 
-// Check judges a file by a model. An error says what is wrong with the file, in which line.
-func Check(in io.Reader, m *Model, o Options) (*History, checkers.Result, error) {
+// Check judges a file, plain or gzipped, by a model. The verdict is Unknown if nothing in the file could have violated it. An error
+// says what is wrong with the file, in which line.
+func Check(in io.Reader, m *Model, o Options) (_ *History, _ checkers.Result, err error) {
+	var format Format
+	defer func() { err = withSample(err, m, format) }()
 	in, rewind, err := rewindable(in)
 	if err != nil {
 		return nil, checkers.Result{}, err
@@ -94,10 +113,19 @@ func Check(in io.Reader, m *Model, o Options) (*History, checkers.Result, error)
 func judge(s source, format Format, m *Model, o Options) (*History, checkers.Result, error) {
 	c := m.make(&o)
 	h, err := read(s, format, c)
+	if p, ok := err.(*problem); ok {
+		p.text = withTypeClash(p.text, c)
+	}
 	if err != nil {
 		return nil, checkers.Result{}, err
 	}
 	result := c.judge(h.Ops)
+	if result.Verdict == checkers.Valid {
+		result = c.gap(h.Ops).apply(result, h)
+	}
+	if result.Verdict != checkers.Valid {
+		result.Detail = withTypeClash(result.Detail, c)
+	}
 	if l, ok := c.(linear); ok {
 		if m, ok := l.linear(); ok {
 			h.Linear = &m
@@ -110,6 +138,20 @@ func judge(s source, format Format, m *Model, o Options) (*History, checkers.Res
 		result.Detail = "the file has no operations, but for those of nemeses"
 	}
 	return h, result, nil
+}
+
+// withTypeClash adds to the first line of a message that the file has one spelling in two types, if it does. That is the likely
+// cause, and easy to overlook.
+func withTypeClash(message string, c converter) string {
+	t, ok := c.(typed)
+	if !ok || t.typeClash() == "" {
+		return message
+	}
+	first, rest, more := strings.Cut(message, "\n")
+	if first += "; " + t.typeClash(); more {
+		return first + "\n" + rest
+	}
+	return first
 }
 
 // Options say how to read, and what is promised. Models use what is theirs.
@@ -142,16 +184,4 @@ func undecided(budget int) string {
 		return fmt.Sprintf("\n--steps %d may decide it%s", n, help)
 	}
 	return help
-}
-
-// A problem is an error in a file.
-type problem struct {
-	line int
-	text string
-}
-
-func (p *problem) Error() string { return fmt.Sprintf("line %d: %s", p.line, p.text) }
-
-func problemf(line int, format string, args ...any) error {
-	return &problem{line, fmt.Sprintf(format, args...)}
 }

@@ -187,7 +187,7 @@ func TestVerdicts(t *testing.T) {
 			"invoke 0 send [[:send k 1] [:send k 2] [:send k 3]]", "ok 0 send [[:send k [0 1]] [:send k [1 2]] [:send k [2 3]]]",
 			"invoke 1 subscribe [k]", "ok 1 subscribe [k]", "invoke 1 poll [[:poll]]", "ok 1 poll [[:poll {k [[0 1]]}]]",
 			"invoke 2 subscribe [k]", "ok 2 subscribe [k]", "invoke 2 poll [[:poll]]", "ok 2 poll [[:poll {k [[1 2]]}]]",
-			"invoke 1 txn [[:poll] [:poll]]", "ok 1 txn [[:poll {k [[2 3]]}] [:poll {k [[1 2] [2 3]]}]]"}},
+			"invoke 1 poll [[:poll]]", "ok 1 poll [[:poll {k [[2 3]]}]]", "invoke 1 poll [[:poll]]", "ok 1 poll [[:poll {k [[1 2] [2 3]]}]]"}},
 		{"but not within one poll", "log", Options{}, checkers.Invalid, "lost write, internal poll skip", []string{
 			"invoke 0 send [[:send k 1] [:send k 2] [:send k 3]]", "ok 0 send [[:send k [0 1]] [:send k [1 2]] [:send k [2 3]]]",
 			"invoke 1 subscribe [k]", "ok 1 subscribe [k]", "invoke 1 poll [[:poll]]", "ok 1 poll [[:poll {k [[0 1] [2 3]]}]]"}},
@@ -246,55 +246,63 @@ func TestBadFiles(t *testing.T) {
 		{"empty", "register", "", "it is empty; a history has at least one entry"},
 		{"blank", "register", " \n\n", "it is empty; a history has at least one entry"},
 		{"an empty list", "register", "[]", "there is no entry in it; a history has at least one"},
-		{"as Python prints it", "register", "[{'type': 'ok'}]", "its texts are in single quotes, as Python prints them; json.dumps writes JSON"},
-		{"text", "register", "Hello", "it is neither EDN nor JSON, nor a table with the fields type and f, and no line of it tells of an operation, as those of Jepsen do: 0 :invoke :read nil"},
+		{"as Python prints it", "register", "[{'type': 'ok'}]", "line 1: its texts are in single quotes, as Python prints them; json.dumps writes JSON"},
+		{"text", "register", "Hello", `line 1: "Hello" is neither EDN nor JSON, nor the header of a table with the fields type and f, and no line is an operation as in Jepsen's history.txt`},
 		{"cut in an entry", "register", w + "{:type :ok, :proc", "line 2: the file ends inside the entry that begins on line 2; it is cut off, or a bracket or quote is missing"},
 		{"cut in a text", "register", w + `{:type "o`, "line 2: the file ends inside the entry that begins on line 2; it is cut off, or a bracket or quote is missing"},
 		{"cut in a list", "register", "[" + w, "line 2: the file ends inside the list that begins on line 1; it is cut off, or a ']' is missing"},
 		{"cut in JSON", "register", `[{"type":"invoke","process":0,"f":"read"},` + "\n", "line 2: the file ends inside the list that begins on line 1; it is cut off, or a ']' is missing"},
 		{"more than a list", "register", "[" + w + "]\n" + w, "line 3: another log begins here, as of another client; what of them happened first is known only if each entry has a time"},
-		{"brackets", "register", w + "{:type (:ok]}", `line 2: not EDN: there is a ']' where a value should be`},
+		{"brackets", "register", w + "{:type (:ok]}", `line 2: not EDN: in the field "type", there is a ']' where a value should be`},
 		{"no entry", "register", w + "\n7", `line 3: '7' is no entry; one begins with "{"`},
-		{"a key without a value", "register", w + "{:type}", "line 2: not EDN: a map has a key without a value"},
-		{"not JSON", "register", "{\"type\":\"invoke\",\n\"process\":zero}", `line 2: not JSON: invalid character 'z' at start of value at /process`},
-		{"twice in JSON", "register", `{"type":"invoke","type":"ok","process":0}`, `line 1: not JSON: duplicate object member name at /type`},
+		{"a key without a value", "register", w + "{:type}", "line 2: not EDN: a map has a key without a value; its last item is :type"},
+		{"not JSON", "register", "{\"type\":\"invoke\",\n\"process\":zero}", "line 2: not JSON: in the field \"process\", reading stops at `zero}`; JSON has names and strings in double quotes, null for nothing, and commas between items but none after the last"},
+		{"twice in JSON", "register", `{"type":"invoke","type":"ok","process":0}`, `line 1: not JSON: the field "type" appears twice`},
 		{"no process", "register", w + "{:type :ok, :f :write}", "line 2: there is no process, and no open write that this could end; it should be a number from 0 on, or nemesis"},
 		{"a strange process", "register", "{:type :invoke, :f :read, :process 1.5}", "line 1: the process is 1.5; it should be a number from 0 on, or nemesis"},
-		{"no type", "register", "{:process 0, :f :read}", "line 1: the type is missing; it should be invoke, ok, fail or info"},
+		{"no type", "register", "{:process 0, :f :read}", `line 1: the field "type" (invoke, ok, fail or info) is missing; the entry has process, f`},
 		{"a strange type", "register", w + "{:type :done, :process 0, :f :write}", `line 2: the type is "done"; it should be invoke, ok, fail or info`},
 		{"an unknown operation", "register", "{:type :invoke, :process 0, :f :cas, :value [1 2]}", `line 1: f is "cas"; this model has read, write`},
 		{"an end without a beginning", "register", "\n{:type :ok, :process 4, :f :read}" + w, "line 2: ok of read by process 4, which has invoked nothing; what was before the first line cannot be known, so the file should begin where the run does"},
 		{"two ends", "register", w + "{:type :ok, :process 0, :f :write}\n{:type :ok, :process 0, :f :write}", "line 3: ok of write by process 0, which has nothing open; an invoke should come before it"},
 		{"two at once", "register", w + "{:type :invoke, :process 0, :f :write, :value 2}\n{:type :ok, :process 0, :f :write, :value 1}", "line 3: ok of write 1 by process 0, whose write 2 of line 2 is open; what does many things at a time should be many processes"},
 		{"another end", "register", w + "{:type :ok, :process 0, :f :read}", "line 2: ok of read by process 0, whose write of line 1 is open; the two should be the same"},
-		{"messages alone", "register", "{\"level\": \"info\"}\n{\"level\": \"info\"}", "there is no operation in it, but 2 entries without a type; an operation has a type, a process, f and a value"},
+		{"messages alone", "register", "{\"level\": \"info\"}\n{\"level\": \"info\"}", `line 1: the field "type" (invoke, ok, fail or info) is missing; the entry has level`},
 		{"a set", "register", w + "#{1 2}", "line 2: an entry is a set or a text; it should be a map"},
 		{"strange index", "register", "{:index :a, :type :invoke, :process 0, :f :read}", "line 1: the index is :a; it should be a number from 0 on"},
-		{"a write of a map", "register", "{:type :invoke, :process 0, :f :write, :value {1 2}}", "line 1: write of a map; it should be a number or a text, or [key value]"},
-		{"a swap of one", "cas-register", "{:type :invoke, :process 0, :f :cas, :value [1]}", "line 1: cas of a list; it should be [from to], or [key [from to]]"},
-		{"another key", "register", "{:type :invoke, :process 0, :f :read, :value [x nil]}\n{:type :ok, :process 0, :f :read, :value [y 1]}", "line 2: the value is a list; it should be [x value], as in the invocation"},
-		{"no transaction", "list-append", "{:type :invoke, :process 0, :f :txn, :value 7}", "line 1: a transaction is 7; it should be a list of [append key element] or [r key list]"},
-		{"no operation of a transaction", "list-append", "{:type :invoke, :process 0, :f :txn, :value [[:w x 1]]}", "line 1: an operation of a transaction is [:w :x 1]; it should be [append key element] or [r key list]"},
-		{"an element twice", "list-append", "{:type :invoke, :process 0, :value [[:append x 1] [:append x 1]]}", "line 1: 1 is appended to x, as in line 1; each element of a list should be appended once"},
-		{"another transaction", "list-append", "{:type :invoke, :process 0, :value [[:r x nil]]}\n{:type :ok, :process 0, :value [[:r y []]]}", "line 2: the transaction ends with [:r :y a list] where it began with read x"},
-		{"half a transaction", "list-append", "{:type :invoke, :process 0, :value [[:r x nil]]}\n{:type :ok, :process 0, :value []}", "line 2: the transaction ends with 0 of the 1 operations that it began with"},
-		{"a bank of texts", "bank", "{:type :invoke, :process 0, :f :read}\n{:type :ok, :process 0, :f :read, :value {0 \"x\"}}", `line 2: account 0 has "x"; it should be a whole number`},
-		{"a transfer of nothing", "bank", "{:type :invoke, :process 0, :f :transfer, :value {:from 0}}", "line 1: transfer of a map; it should be a map of from, to and amount, which is a whole number"},
-		{"a counter of texts", "counter", "{:type :invoke, :process 0, :f :add, :value \"one\"}", `line 1: add of "one"; it should be a whole number, or [key number]`},
+		{"a write of a map", "register", "{:type :invoke, :process 0, :f :write, :value {1 2}}", `line 1: in the field "value": write of a map; it should be a number or a text, or [key value]`},
+		{"a swap of one", "cas-register", "{:type :invoke, :process 0, :f :cas, :value [1]}", `line 1: in the field "value": cas of a list; it should be [from to], or [key [from to]]`},
+		{"another key", "register", "{:type :invoke, :process 0, :f :read, :value [x nil]}\n{:type :ok, :process 0, :f :read, :value [y 1]}", `line 2: in the field "value": the result is a list; it should be [x value], as in the invocation`},
+		{"no transaction", "list-append", "{:type :invoke, :process 0, :f :txn, :value 7}", `line 1: in the field "value": a transaction is 7; it should be a list of [append key element] or [r key list]`},
+		{"no operation of a transaction", "list-append", "{:type :invoke, :process 0, :f :txn, :value [[:w x 1]]}", `line 1: in the field "value": an operation of a transaction is [:w :x 1]; it should be [append key element] or [r key list]`},
+		{"an element twice", "list-append", "{:type :invoke, :process 0, :value [[:append x 1] [:append x 1]]}", `line 1: in the field "value": 1 is appended to x, as in line 1; each element of a list should be appended once`},
+		{"another transaction", "list-append", "{:type :invoke, :process 0, :value [[:r x nil]]}\n{:type :ok, :process 0, :value [[:r y []]]}", `line 2: in the field "value": the transaction ends with [:r :y a list] where it began with read x`},
+		{"half a transaction", "list-append", "{:type :invoke, :process 0, :value [[:r x nil]]}\n{:type :ok, :process 0, :value []}", `line 2: in the field "value": the transaction ends with 0 of the 1 operations that it began with`},
+		{"a bank of texts", "bank", "{:type :invoke, :process 0, :f :read}\n{:type :ok, :process 0, :f :read, :value {0 \"x\"}}", `line 2: in the field "value": account 0 has "x"; it should be a whole number`},
+		{"a transfer of nothing", "bank", "{:type :invoke, :process 0, :f :transfer, :value {:from 0}}", `line 1: in the field "value": transfer of a map; it should be a map of from, to and amount, which is a whole number`},
+		{"a counter of texts", "counter", "{:type :invoke, :process 0, :f :add, :value \"one\"}", `line 1: in the field "value": add of "one"; it should be a whole number, or [key number]`},
 		{"two kinds of log", "log", "{:type :invoke, :process 0, :f :append, :value a}\n{:type :invoke, :process 1, :f :poll, :value [[:poll]]}", `line 2: f is "poll"; this model has append and read, or send, poll, txn, assign, subscribe and crash, not both in one file`},
-		{"nested", "register", "{:value " + strings.Repeat("[", 300) + strings.Repeat("]", 300) + "}", "line 1: not EDN: values are nested more than 100 deep"},
+		{"nested", "register", "{:value " + strings.Repeat("[", 300) + strings.Repeat("]", 300) + "}", `line 1: not EDN: in the field "value", values are nested more than 100 deep`},
 		{"left out without an end", "register", w + strings.Repeat("#_", 1_000_000), "line 2: values are nested more than 100 deep"},
 		{"metadata of metadata", "register", w + strings.Repeat("^", 1_000_000), "line 2: values are nested more than 100 deep"},
 		{"nested JSON", "register", `{"value":` + strings.Repeat("[", 300) + strings.Repeat("]", 300) + "}", "line 1: not JSON: values are nested more than 100 deep"},
 		{"a long entry", "register", w + strings.Repeat("{", longest+10), "line 2: the entry is longer than 64 MiB, the most that one may have; a bracket or quote may be missing"},
 		{"a long line", "register", "0 :invoke :read nil\n" + strings.Repeat("0", longest+(1<<20)), "line 2: the line is longer than 64 MiB, the most that one may have"},
-		{"a log that is cut off", "register", "INFO  jepsen.util - 0\t:invoke\t:write\t[", "line 1: an operation is cut off or not EDN: a ']' is missing; it should be: process, :type, :f and value"},
+		{"a log that is cut off", "register", "INFO  jepsen.util - 0\t:invoke\t:write\t[", "line 1: the value of an operation is cut off or not EDN: a ']' is missing; it should be: process, :type, :f and value"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, _, err := check(t, c.model, c.text, Options{})
-			require.EqualError(t, err, c.want)
+			require.Equal(t, c.want, complaint(t, err))
 		})
 	}
+}
+
+// complaint returns an error about the content of a file without the sample entry, which it must have.
+func complaint(t *testing.T, err error) string {
+	require.Error(t, err)
+	text, _, hasSample := strings.Cut(err.Error(), "\nan entry for this model looks like:\n")
+	require.True(t, hasSample, err)
+	return text
 }
 
 // TestMemoryIsGuarded holds that a history may take half of what there is, and judging it the other half.

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"strconv"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -46,6 +47,13 @@ func (c *ids) judge(ops []*sim.Op) checkers.Result {
 	return r
 }
 
+func (c *ids) gap(ops []*sim.Op) gap {
+	if countOK[generate](ops) == 1 {
+		return gap{missing: "only one id was generated"}
+	}
+	return gap{}
+}
+
 // echoes come back as they were sent.
 type echoes struct{}
 
@@ -75,10 +83,17 @@ func (c *echoes) judge(ops []*sim.Op) checkers.Result {
 			continue
 		}
 		if sent := string(op.Input.(echo)); op.Output != any(sent) {
-			return checkers.Result{Verdict: checkers.Invalid, Property: r.Property, Anomaly: "wrong echo", Ops: []*sim.Op{op},
-				Detail: fmt.Sprintf("%v sends %s, and gets %s (steps %d–%d)", op.Client, sent, op.Output, op.Call, op.Return)}
+			r.Verdict, r.Anomaly, r.Ops = checkers.Invalid, "wrong echo", []*sim.Op{op}
+			r.Detail = fmt.Sprintf("%v sends %s, and gets %s (steps %d–%d)", op.Client, sent, op.Output, op.Call, op.Return)
+			if op.Output == any(strconv.Quote(sent)) {
+				r.Detail += "; a string was read where " + sent + " was written without quotes"
+			}
+			return r
 		}
 		r.Verdict, r.Detail = checkers.Valid, ""
 	}
 	return r
 }
+
+// gap is none: judge finds a history valid only if an echo has come back.
+func (c *echoes) gap([]*sim.Op) gap { return gap{} }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -11,8 +12,9 @@ import (
 
 // jsonParser reads JSON values into a tree.
 type jsonParser struct {
-	tree    *tree
-	decoder *jsontext.Decoder
+	tree     *tree
+	decoder  *jsontext.Decoder
+	failedAt int // the offset of the latest error
 }
 
 // parse reads all of data as one value.
@@ -25,13 +27,23 @@ func (p *jsonParser) parse(data []byte) (int32, error) {
 	}
 	p.decoder.Reset(bytes.NewBuffer(data), jsontext.AllowInvalidUTF8(true)) // half a surrogate pair
 	at, err := p.value(0)
-	if s := new(jsontext.SyntacticError); errors.As(err, &s) { // the offset is one in this entry, which says nothing
-		err = s.Err
-		if s.JSONPointer != "" {
-			err = fmt.Errorf("%w at %s", s.Err, s.JSONPointer)
-		}
+	p.failedAt = int(p.decoder.InputOffset())
+	var syntax *jsontext.SyntacticError
+	if errors.As(err, &syntax) {
+		p.failedAt = min(int(syntax.ByteOffset), len(data))
+		err = rewordSyntaxError(syntax, data[p.failedAt:])
 	}
 	return at, err
+}
+
+// rewordSyntaxError names the field and the input at which the decoder stopped, and the rules that are most often broken.
+func rewordSyntaxError(err *jsontext.SyntacticError, rest []byte) error {
+	if errors.Is(err, jsontext.ErrDuplicateName) {
+		return fmt.Errorf("the field %q appears twice", err.JSONPointer.LastToken())
+	}
+	field, _, _ := strings.Cut(strings.TrimPrefix(string(err.JSONPointer), "/"), "/")
+	return fmt.Errorf("%sreading stops at `%s`; JSON has names and strings in double quotes, null for nothing, and commas between "+
+		"items but none after the last", inField(field), excerpt(rest))
 }
 
 // latin takes bytes that are not UTF-8 for characters of Latin-1.

@@ -63,7 +63,7 @@ func (c *keys) input(e *entry) (any, error) {
 		return checkers.Append{Key: key, Text: text}, nil
 	case f == "delete" && c.kv:
 		if key == "" {
-			key, _ = c.of(v) // the key alone
+			key, _ = c.key(v) // the key alone
 		}
 		return checkers.Delete{Key: key}, nil
 	case f == "cas" && c.swaps:
@@ -188,6 +188,9 @@ func (c *keys) judge(ops []*sim.Op) checkers.Result {
 		}
 		clear(c.silent)
 	}
+	if c.kv && len(c.values.clashes) > 0 {
+		untypeAppended(ops)
+	}
 	m, _ := c.linear()
 	r := checkers.Linearizable(m, ops)
 	if r.Verdict == checkers.Invalid {
@@ -197,6 +200,42 @@ func (c *keys) judge(ops []*sim.Op) checkers.Result {
 		}
 	}
 	return r
+}
+
+// untypeAppended drops the types of values in keys that are appended to. These hold strings, whatever was appended.
+func untypeAppended(ops []*sim.Op) {
+	appended := make(map[string]bool)
+	for _, op := range ops {
+		if o, ok := op.Input.(checkers.Append); ok {
+			appended[o.Key] = true
+		}
+	}
+	keyOf := checkers.KVModel().Key
+	for _, op := range ops {
+		if !appended[keyOf(op.Input)] {
+			continue
+		}
+		switch o := op.Input.(type) {
+		case checkers.Put:
+			op.Input = checkers.Put{Key: o.Key, Text: untyped(o.Text)}
+		case checkers.Append:
+			op.Input = checkers.Append{Key: o.Key, Text: untyped(o.Text)}
+		case checkers.CAS:
+			op.Input = checkers.CAS{Key: o.Key, From: untyped(o.From), To: untyped(o.To)}
+		case checkers.Replace:
+			o.From.Text, o.To.Text = untyped(o.From.Text), untyped(o.To.Text)
+			op.Input = o
+		}
+		if v, ok := op.Output.(checkers.Value); ok {
+			op.Output = checkers.Value{Text: untyped(v.Text), Found: v.Found}
+		}
+	}
+}
+
+func (c *keys) gap(ops []*sim.Op) gap {
+	g, wrote := evidence{write: "write", read: "read"}.lack(ops)
+	g.tolerated = wrote
+	return g
 }
 
 // otherwise is what the file may mean instead, if that makes it valid; "" if nothing does.

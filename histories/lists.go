@@ -13,6 +13,7 @@ import (
 // lists are transactions on lists.
 type lists struct {
 	names
+	finals
 	level    checkers.Level
 	appended map[element]int // the line
 	retries
@@ -57,12 +58,12 @@ type element struct {
 	text   string
 }
 
-// element takes "7" for 7.
+// element has a number wherever the name is one, because lists of numbers are checked faster.
 func (n *names) element(key string, v value) (element, bool) {
-	if i, ok := v.wholeNumber(); ok {
+	text, ok := n.of(v)
+	if i, numeric := parseInt([]byte(text)); numeric {
 		return element{key: key, number: i}, true
 	}
-	text, ok := n.of(v)
 	return element{key: key, text: text}, ok
 }
 
@@ -125,7 +126,11 @@ func (c *lists) listRead(m mop) (checkers.Mop, error) {
 	_, n := m.value.some()
 	numbers := make([]int, 0, n)
 	for item := range m.value.items() {
-		n, ok := item.wholeNumber()
+		n, ok := item.int()
+		if !ok || c.values.numericStrings { // else it needs no lookup
+			e, scalar := c.element(m.key, item)
+			n, ok = e.number, scalar && e.text == ""
+		}
 		if !ok {
 			texts, err := c.list(m.value)
 			return checkers.TextRead{Key: m.key, List: texts}, err
@@ -159,7 +164,14 @@ func (c *lists) partial(_ *entry, op *sim.Op) (any, error) {
 }
 
 func (c *lists) judge(ops []*sim.Op) checkers.Result {
-	return isolation(checkers.Transactions(checkers.TxnOptions{Level: c.level}, c.last(ops)))
+	ops = c.last(ops)
+	return c.checkFinalReads(isolation(checkers.Transactions(checkers.TxnOptions{Level: c.level}, ops)), ops)
+}
+
+func (c *lists) gap(ops []*sim.Op) gap {
+	g := evidence{write: "append", read: "read", anyOrder: true}.gap(ops)
+	g.tolerated = len(c.appended)+len(c.failed) == 0 // no append was even attempted
+	return g
 }
 
 // isolation is the result of a report, with the names of what is wrong.
@@ -182,7 +194,7 @@ type mop struct {
 // mop reads one that reads, or that writes by this name. Names may be short, r and w, or long.
 func (n *names) mop(v value, writes, look string) (mop, error) {
 	three, count := v.some()
-	key, ok := n.of(three[1])
+	key, ok := n.key(three[1])
 	if v.kind() == list && ok {
 		switch f := three[0]; {
 		case (f.isWord("r") || f.isWord("read")) && (count == 2 || count == 3):

@@ -2,7 +2,6 @@ package histories
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,7 +23,7 @@ type locks struct {
 
 func (c *locks) input(e *entry) (any, error) {
 	if !c.anybody && (e.process.isNull() || e.alone) {
-		return nil, errors.New("there is no process, and only the one that holds a lock may release it; --model mutex is for locks that anybody may release")
+		return nil, fieldError("there is no process, and only the one that holds a lock may release it; --model mutex is for locks that anybody may release")
 	}
 	key, v, err := c.keyed(e, never)
 	if err != nil {
@@ -33,7 +32,7 @@ func (c *locks) input(e *entry) (any, error) {
 	c.named = c.named || key != ""
 	alone := ""
 	if key == "" && v.kind() != boolean {
-		alone, _ = c.of(v)
+		alone, _ = c.key(v)
 		key = alone
 	}
 	switch e.f {
@@ -69,13 +68,13 @@ func (c *locks) output(e *entry, op *sim.Op) (any, error) {
 	if v.kind() == dict { // as clients of Hazelcast have it
 		v = cmp.Or(v.get("fence"), v.get("token"))
 	}
-	if name, ok := c.of(v); !ok || name == o.Lock && e.key.at == 0 && e.value.kind() != list {
+	if _, scalar := v.scalar(nil); !scalar || c.keys.is(v, o.Lock) && e.key.at == 0 && e.value.kind() != list {
 		return nil, nil // nothing, or the name again
 	}
 	if v.isFalse() { // somebody else had it: nothing has happened
 		op.Outcome = sim.Fail
 	}
-	if v.kind() == boolean || c.isLease(v, e.process) {
+	if v.kind() == boolean || isLease(v, e.process) {
 		return nil, nil
 	}
 	n, ok := v.int()
@@ -87,9 +86,10 @@ func (c *locks) output(e *entry, op *sim.Op) (any, error) {
 
 // isLease is whether acquire returns that it did, or by what name the holder has the lock: its own, a session, or a node of
 // ZooKeeper. A text without a digit may say anything else.
-func (c *locks) isLease(v, process value) bool {
-	name, _ := c.of(v)
-	if holder, ok := c.of(process); ok && v.kind() != integer && holder == name {
+func isLease(v, process value) bool {
+	spelling, _ := v.scalar(nil)
+	name := string(spelling)
+	if holder, ok := process.scalar(nil); ok && v.kind() != integer && string(holder) == name {
 		return true
 	}
 	switch strings.ToLower(name) {
@@ -120,6 +120,16 @@ func (c *locks) judge(ops []*sim.Op) checkers.Result {
 		r.Detail += "\nNo model here has locks that their holder may acquire again, or that several may hold."
 	}
 	return r
+}
+
+func (c *locks) gap(ops []*sim.Op) gap {
+	switch countOK[checkers.Acquire](ops) {
+	case 0:
+		return gap{missing: "no acquire succeeded"}
+	case 1:
+		return gap{missing: "only one acquire succeeded", tolerated: true}
+	}
+	return gap{}
 }
 
 // haveIDs tells whether values are ids of requests, and no names of locks: then nobody releases by the value that somebody has

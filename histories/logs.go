@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -14,6 +15,7 @@ import (
 // logs are of one of two kinds: append and read, or send and poll.
 type logs struct {
 	names
+	finals
 	options *Options
 	feed    *feed                // nil: append and read, so far
 	plain   bool                 // there was an append or read
@@ -44,7 +46,7 @@ func (c *logs) input(e *entry) (any, error) {
 			v = one[0] // [key]
 		}
 		if k := v.kind(); key == "" && (k == word || k == text) {
-			o.Log, _ = c.of(v)
+			o.Log, _ = c.key(v)
 			return o, nil
 		}
 		if spanOf(v) {
@@ -61,12 +63,12 @@ func (c *logs) input(e *entry) (any, error) {
 			break
 		}
 		if c.feed == nil {
-			c.feed = newFeed()
+			c.feed = newFeed(&c.names)
 		}
 		return c.feed.input(e)
 	}
 	if c.plain || c.feed != nil {
-		return nil, fmt.Errorf("f is %q; this model has append and read, or send, poll, txn, assign, subscribe and crash, not both in one file", e.f)
+		return nil, unknownF(e, "append and read, or send, poll, txn, assign, subscribe and crash, not both in one file")
 	}
 	return nil, unknownF(e, "append and read, or send, poll, txn, assign, subscribe and crash")
 }
@@ -87,14 +89,14 @@ func (c *logs) output(e *entry, op *sim.Op) (any, error) {
 			return nil, err
 		}
 		n, ok := v.int()
-		own, _ := c.of(v)
+		own := c.values.is(v, o.Record)
 		switch {
-		case v.isNull() || !ok && own == o.Record: // it does not tell where the record is
+		case v.isNull() || !ok && own: // it does not tell where the record is
 			return nil, nil
 		case !ok || n < 0:
 			return nil, fmt.Errorf("append returns %s; it should be the record's offset, a number from 0 on", v)
 		}
-		c.offsets = c.offsets || own != o.Record
+		c.offsets = c.offsets || !own
 		return checkers.Offset(n), nil
 	case checkers.LogRead:
 		v := e.value
@@ -172,7 +174,7 @@ func (c *logs) inconsistent(ops []*sim.Op) (r checkers.Result, found bool) {
 func (c *logs) all(v value) (readOfAll, error) {
 	all := make(readOfAll)
 	for key, items := range v.pairs() {
-		log, ok := c.of(key)
+		log, ok := c.key(key)
 		if !ok {
 			return nil, fmt.Errorf("a key is %s; it should be a number or a text", key)
 		}
@@ -194,7 +196,23 @@ func (c *logs) judge(ops []*sim.Op) checkers.Result {
 		}
 		return c.linearizable(m, apart(ops))
 	}
-	return c.feed.judge(ops, c.options)
+	r := c.feed.judge(ops, c.options, c.final)
+	if c.feed.subscribed && (strings.Contains(r.Anomaly, innerPollBack) || strings.Contains(r.Anomaly, innerPollSkip)) {
+		r.Detail += "\nA subscriber may move within an operation only in the logs that its :rebalance-log names."
+	}
+	return r
+}
+
+func (c *logs) gap(ops []*sim.Op) gap {
+	if c.feed == nil {
+		return evidence{write: "append", read: "read"}.gap(apart(ops))
+	}
+	for _, op := range ops {
+		if d, ok := op.Output.(*feedDone); ok && len(d.polled) > 0 {
+			return gap{}
+		}
+	}
+	return gap{missing: "no poll returned a record"}
 }
 
 // linearizable gives the benefit of the doubt to numbers that may mean something else than offsets from 0 on without gaps.

@@ -17,6 +17,7 @@ type Model struct {
 	Also    []string // other names that it goes by
 	Options []string // those that it heeds, by the names of the flags of "seedbed check"
 	make    func(o *Options) converter
+	sample  sample
 }
 
 // converter turns entries into the operations of one checker. Errors say what would be right.
@@ -24,6 +25,13 @@ type converter interface {
 	input(e *entry) (any, error)
 	output(e *entry, op *sim.Op) (any, error) // of an entry of type ok
 	judge(ops []*sim.Op) checkers.Result
+	gap(ops []*sim.Op) gap // of operations in which judge has found no violation
+}
+
+// typed is a converter that embeds names.
+type typed interface {
+	moveTo(at position)
+	typeClash() string
 }
 
 // partial is a converter that reads what an operation did before it failed, or before its outcome got lost.
@@ -39,12 +47,14 @@ type linear interface {
 var models = []*Model{
 	{
 		Name: "register", Doc: "read, write; linearizable",
+		sample:  sample{"write", "1", "1"},
 		Options: []string{"initial", "nil", "steps", "page"},
 		make: func(o *Options) converter {
 			return &keys{options: o, name: "a register", fs: "read, write", silent: make(map[*sim.Op]bool)}
 		},
 	}, {
 		Name: "cas-register", Doc: "read, write, cas [from to]; linearizable; cas from nil creates",
+		sample:  sample{"cas", "[1 2]", "[1, 2]"},
 		Also:    []string{"lin-kv", "linearizable-register"},
 		Options: []string{"initial", "nil", "steps", "page"},
 		make: func(o *Options) converter {
@@ -52,24 +62,29 @@ var models = []*Model{
 		},
 	}, {
 		Name: "kv", Doc: "get, put, append, delete, cas; linearizable; an absent key holds the empty text",
+		sample:  sample{"put", "[x 1]", `["x", 1]`},
 		Options: []string{"initial", "nil", "steps", "page"},
 		make: func(o *Options) converter {
 			return &keys{options: o, name: "a key-value store", fs: "get, put, append, delete, cas", swaps: true, kv: true, silent: make(map[*sim.Op]bool)}
 		},
 	}, {
 		Name: "multi-register", Doc: "txn of [write key value] and [read key value]; linearizable",
+		sample:  sample{"txn", "[[:write x 1] [:read y nil]]", `[["write", "x", 1], ["read", "y", null]]`},
 		Options: []string{"initial", "nil", "steps", "page"},
 		make:    func(o *Options) converter { return newTransactions(o, many) },
 	}, {
 		Name: "rw-register", Doc: "txn of [w key value] and [r key value]; isolated as --level says",
+		sample:  sample{"txn", "[[:w x 1] [:r y nil]]", `[["w", "x", 1], ["r", "y", null]]`},
 		Also:    []string{"txn-rw-register"},
 		Options: []string{"level", "initial", "nil"},
 		make:    func(o *Options) converter { return newTransactions(o, isolated) },
 	}, {
 		Name: "long-fork", Doc: "write of [[w key value]], read of [[r key value] …]; two reads agree on which write came first",
-		make: func(o *Options) converter { return newTransactions(o, forks) },
+		sample: sample{"write", "[[:w 0 1]]", `[["w", 0, 1]]`},
+		make:   func(o *Options) converter { return newTransactions(o, forks) },
 	}, {
 		Name: "list-append", Doc: "txn of [append key element] and [r key list]; isolated as --level says",
+		sample:  sample{"txn", "[[:append x 1] [:r y nil]]", `[["append", "x", 1], ["r", "y", null]]`},
 		Also:    []string{"txn-list-append"},
 		Options: []string{"level"},
 		make: func(o *Options) converter {
@@ -77,24 +92,30 @@ var models = []*Model{
 		},
 	}, {
 		Name: "bank", Doc: "read of {account balance}, transfer {from to amount}; reads have all the money",
+		sample:  sample{"transfer", "{:from 0 :to 1 :amount 5}", `{"from": 0, "to": 1, "amount": 5}`},
 		Options: []string{"initial", "total", "negative"},
 		make: func(o *Options) converter {
-			return &bank{options: checkers.BalanceOptions{Total: o.Total, HasTotal: o.HasTotal, Negative: o.Negative}, initial: o.Initial}
+			options := checkers.BalanceOptions{Total: o.Total, HasTotal: o.HasTotal, Negative: o.Negative}
+			return &bank{names: names{keysInMaps: true}, options: options, initial: o.Initial}
 		},
 	}, {
 		Name: "set", Doc: "add or broadcast, read; what is added stays",
+		sample:  sample{"add", "1", "1"},
 		Also:    []string{"set-full", "g-set", "broadcast"},
 		Options: []string{"linearizable"},
-		make:    func(o *Options) converter { return &sets{options: checkers.SetOptions{Linearizable: o.Linearizable}} },
+		make:    func(o *Options) converter { return newSets(o, false) },
 	}, {
 		Name: "counter", Doc: "add, read; each add counts once",
-		make: func(*Options) converter { return new(counter) },
+		sample: sample{"add", "1", "1"},
+		make:   func(*Options) converter { return new(counter) },
 	}, {
 		Name: "pn-counter", Doc: "add, read; each add counts once in the end: a read has to have all only if it has :final? true",
-		Also: []string{"g-counter"},
-		make: func(*Options) converter { return &counter{late: true} },
+		sample: sample{"add", "-1", "-1"},
+		Also:   []string{"g-counter"},
+		make:   func(*Options) converter { return &counter{late: true} },
 	}, {
 		Name: "queue", Doc: "enqueue, dequeue, drain; each element leaves once",
+		sample:  sample{"enqueue", "1", "1"},
 		Also:    []string{"total-queue", "unordered-queue"},
 		Options: []string{"fifo", "at-least-once", "steps"},
 		make: func(o *Options) converter {
@@ -102,23 +123,28 @@ var models = []*Model{
 		},
 	}, {
 		Name: "lock", Doc: "acquire, release; one holder at a time; what acquire returns, if not true, is a fencing token that grows",
+		sample:  sample{"acquire", "nil", "null"},
 		Options: []string{"steps"},
 		make:    func(o *Options) converter { return &locks{budget: o.Budget} },
 	}, {
 		Name: "mutex", Doc: "acquire, release, by anybody; one holder at a time",
+		sample:  sample{"acquire", "nil", "null"},
 		Options: []string{"steps", "page"},
 		make:    func(o *Options) converter { return &locks{budget: o.Budget, anybody: true} },
 	}, {
 		Name: "log", Doc: "append and read, linearizable; or send, poll and txn of these, as Kafka has them, with its anomalies",
+		sample:  sample{"send", "[[:send k 7]]", `[["send", "k", 7]]`},
 		Also:    []string{"kafka"},
 		Options: []string{"level", "read-to-end", "at-least-once", "steps", "page"},
-		make:    func(o *Options) converter { return &logs{options: o} },
+		make:    func(o *Options) converter { return &logs{names: names{keysInMaps: true}, options: o} },
 	}, {
 		Name: "unique-ids", Doc: "generate; no two return the same",
-		make: func(*Options) converter { return new(ids) },
+		sample: sample{"generate", "nil", "null"},
+		make:   func(*Options) converter { return new(ids) },
 	}, {
 		Name: "echo", Doc: "echo; returns what it was given",
-		make: func(*Options) converter { return new(echoes) },
+		sample: sample{"echo", "1", "1"},
+		make:   func(*Options) converter { return new(echoes) },
 	},
 }
 
@@ -136,6 +162,11 @@ func FindModel(name string) (*Model, error) {
 	}
 	var names []string
 	for _, m := range Models() {
+		if m.Name == "set" && (plain == "broadcast" || plain == "g-set") { // Maelstrom's reads may list an element twice
+			lenient := *m
+			lenient.make = func(o *Options) converter { return newSets(o, true) }
+			return &lenient, nil
+		}
 		if m.Name == plain || slices.Contains(m.Also, plain) {
 			return m, nil
 		}

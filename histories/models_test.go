@@ -116,7 +116,7 @@ func TestModels(t *testing.T) {
 		{"a long fork", "long-fork", Options{}, []string{"invoke 0 read [[:r 0 nil] [:r 1 nil]]", "ok 0 read [[:r 0 1] [:r 1 nil]]", "invoke 0 read [[:r 1 nil] [:r 0 nil]]", "ok 0 read [[:r 1 1] [:r 0 nil]]"}, "long fork", ""},
 		{"one order", "long-fork", Options{}, []string{"invoke 0 write [[:w 0 1]]", "ok 0 write [[:w 0 1]]", "invoke 0 read [[:r 0 nil] [:r 1 nil]]", "ok 0 read [[:r 0 1] [:r 1 nil]]", "invoke 0 read [[:r 1 nil] [:r 0 nil]]", "ok 0 read [[:r 1 nil] [:r 0 1]]"}, "valid", ""},
 
-		{"elements that are texts", "list-append", Options{Level: checkers.Serializable}, []string{`invoke 0 txn [[:append x "a"] [:append x "7"]]`, `ok 0 txn [[:append x "a"] [:append x "7"]]`, "invoke 1 txn [[:r x]]", `ok 1 txn [[:r x ["a" 7]]]`}, "valid", ""},
+		{"elements that are texts", "list-append", Options{Level: checkers.Serializable}, []string{`invoke 0 txn [[:append x "a"] [:append x "7"]]`, `ok 0 txn [[:append x "a"] [:append x "7"]]`, "invoke 1 txn [[:r x]]", `ok 1 txn [[:r x ["a" "7"]]]`}, "valid", ""},
 		{"texts out of order", "list-append", Options{}, []string{`invoke 0 txn [[:append x "a"]]`, `ok 0 txn [[:append x "a"]]`, "invoke 1 txn [[:r x nil]]", `ok 1 txn [[:r x ["b" "a"]]]`}, "garbage read", `read "b" in x, which nobody appended`},
 
 		{"a lock without a token", "lock", Options{}, []string{"invoke 0 acquire nil", "ok 0 acquire true", "invoke 0 release nil", "ok 0 release true"}, "valid", ""},
@@ -205,7 +205,7 @@ func TestSwapsThatFail(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, c.equal, r.Verdict, "%s: %v", c.failure, r)
 		require.Equal(t, c.failure == "" || c.failure == ", :error nil", strings.Contains(r.Detail, "without an :error"), r)
-		_, r, err = check(t, "cas-register", swap+rows("invoke 0 read [x nil]", "ok 0 read [x nil]"), Options{})
+		_, r, err = check(t, "cas-register", swap+script("read [x nil]", "write [x 1]"), Options{})
 		require.NoError(t, err)
 		require.Equal(t, c.absent, r.Verdict, "%s: %v", c.failure, r)
 	}

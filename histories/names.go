@@ -1,43 +1,47 @@
 package histories
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
-// names keeps one copy of each text.
+// names turns the scalars of a file into the strings that checkers compare.
 type names struct {
-	known map[string]string
-	buf   []byte
+	values, keys spellings
+	at           position
+	keysInMaps   bool // the model also has its keys as the keys of maps
 }
 
-// of is a scalar as a text.
-func (n *names) of(v value) (string, bool) {
-	var ok bool
-	if n.buf, ok = v.scalar(n.buf[:0]); !ok {
-		return "", false
+func (n *names) moveTo(at position) { n.at = at }
+
+func (n *names) typeClash() string {
+	return cmp.Or(n.values.explainClash("values"), n.keys.explainClash("keys"))
+}
+
+// of returns the name of a value or an element.
+func (n *names) of(v value) (string, bool) { return n.values.intern(v, typeOf(v), n.at) }
+
+// key returns the name of a key. JSON turns the keys of maps into strings, so there the type of such a key says nothing.
+func (n *names) key(v value) (string, bool) {
+	if n.keysInMaps && v.at != 0 && v.tree.stringKeys {
+		return n.keys.intern(v, stringType, n.at)
 	}
-	if s, ok := n.known[string(n.buf)]; ok {
-		return s, true
-	}
-	if n.known == nil {
-		n.known = make(map[string]string)
-	}
-	s := string(n.buf)
-	n.known[s] = s
-	return s, true
+	return n.keys.intern(v, typeOf(v), n.at)
 }
 
 // keyed takes an entry's value apart: its key is a field of its own, or the value is [key value]. Whether a value may be a
 // list itself is for plain to say.
 func (n *names) keyed(e *entry, plain func(v value) bool) (key string, v value, err error) {
 	if e.key.at != 0 {
-		key, ok := n.of(e.key)
+		key, ok := n.key(e.key)
 		if !ok {
-			return "", v, fmt.Errorf("the key is %s; it should be a number or a text", e.key)
+			return "", v, fieldError(fmt.Sprintf(`the field "key" is %s; it should be a number or a text`, e.key))
 		}
 		return key, e.value, nil
 	}
 	if e.value.kind() == list && !plain(e.value) {
 		if two, count := e.value.some(); count == 2 {
-			if key, ok := n.of(two[0]); ok {
+			if key, ok := n.key(two[0]); ok {
 				return key, two[1], nil
 			}
 		}
@@ -52,28 +56,33 @@ func (n *names) answer(e *entry, key string) (value, error) {
 	}
 	two, count := e.value.some()
 	if count == 2 {
-		if k, ok := n.of(two[0]); ok && k == key {
+		if k, ok := n.key(two[0]); ok && k == key {
 			return two[1], nil
 		}
 	}
-	return value{}, fmt.Errorf("the value is %s; it should be [%s value], as in the invocation", e.value, key)
+	return value{}, fmt.Errorf("the result is %s; it should be [%s value], as in the invocation", e.value, key)
 }
 
 func never(value) bool { return false }
 
 func unknownF(e *entry, fs string) error {
-	return fmt.Errorf("f is %q; this model has %s", e.f, fs)
+	if e.f == "" {
+		return fieldError(e.lacks("f", "the operation: "+fs))
+	}
+	return fieldError(fmt.Sprintf("f is %q; this model has %s", e.f, fs))
 }
 
 // list is all scalars of a list or set; nothing is the empty one.
-func (n *names) list(v value) ([]string, error) {
+func (n *names) list(v value) ([]string, error) { return listOf(v, n.of) }
+
+func listOf(v value, nameOf func(value) (string, bool)) ([]string, error) {
 	if k := v.kind(); !v.isNull() && k != list && k != set {
-		return nil, fmt.Errorf("the value is %s; it should be a list or set of numbers or texts", v)
+		return nil, fmt.Errorf("the result is %s; it should be a list or set of numbers or texts", v)
 	}
 	_, count := v.some()
 	all := make([]string, 0, count)
 	for item := range v.items() {
-		name, ok := n.of(item)
+		name, ok := nameOf(item)
 		if !ok {
 			return nil, fmt.Errorf("an element is %s; it should be a number or a text", item)
 		}

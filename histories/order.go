@@ -105,6 +105,7 @@ type kept struct {
 	at      moment
 	timed   bool
 	key     []byte // its own, and then that of the other half if it has none
+	keyType scalarType
 	step    uint64
 
 	half  half
@@ -140,7 +141,7 @@ func gather(s source) ([]kept, error) {
 		k.index, k.indexed = e.numbered()
 		k.at, k.timed = momentOf(e.time)
 		if key, ok := e.key.scalar(nil); ok {
-			k.key = key
+			k.key, k.keyType = key, typeOf(e.key)
 		}
 		what, err := e.message()
 		k.client = err == nil && what == "" && !e.process.isNull()
@@ -184,7 +185,7 @@ func (r *replay) next(e *entry) error {
 		k.cut(e)
 	}
 	if err == nil && e.key.at == 0 && k.client {
-		e.key = e.process.tree.text(k.key)
+		e.key = e.process.tree.spelled(k.key, k.keyType)
 	}
 	return err
 }
@@ -205,7 +206,7 @@ func pairKeys(run []kept) {
 			open[w] = k
 		} else if began := open[w]; began != nil {
 			if len(began.key) == 0 {
-				began.key = k.key
+				began.key, began.keyType = k.key, k.keyType
 			}
 			delete(open, w)
 		}

@@ -3,7 +3,6 @@ package histories
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -46,7 +45,6 @@ func (e *entry) field(name string) value { return e.all.get(name) }
 // reader pairs entries to operations.
 type reader struct {
 	convert converter
-	format  Format
 	history *History
 	clients map[who]*client
 	taken   map[sim.NodeID]bool // by a client
@@ -54,6 +52,8 @@ type reader struct {
 	passed  map[string]int      // what was passed over
 	crashed []string            // operations that have no end although their process went on
 	names   []string            // of clients that go by another number here
+
+	typeless error // about the first entry without a type, in case there is no operation at all
 
 	nameless      []nameless // operations that are open
 	alike         int        // of these, when one of them ended
@@ -85,10 +85,12 @@ type client struct {
 	key   []byte // of the invocation, if that is a field
 	value []byte // of the invocation, if it is a number or a text
 	again bool   // it has invoked something while something was open
+
+	keyType scalarType
 }
 
 func read(s source, format Format, c converter) (*History, error) {
-	r := &reader{convert: c, format: format, history: &History{Format: format},
+	r := &reader{convert: c, history: &History{Format: format},
 		clients: make(map[who]*client), taken: make(map[sim.NodeID]bool), passed: make(map[string]int)}
 	var e entry
 	var memory guard
@@ -123,12 +125,12 @@ func (r *reader) finish() error {
 	slices.Sort(passed)
 	list := strings.Join(passed, ", ")
 	switch {
-	case h.Entries == 0 && r.format == Register:
-		return errors.New("it is neither EDN nor JSON, nor a table with the fields type and f, and no line of it tells of an operation, as those of Jepsen do: 0 :invoke :read nil")
 	case h.Entries == 0:
-		return errors.New("there is no entry in it; a history has at least one")
+		return problemf(0, "there is no entry in it; a history has at least one")
+	case len(h.Ops) == 0 && r.typeless != nil:
+		return r.typeless
 	case len(h.Ops) == 0 && len(passed) > 0:
-		return fmt.Errorf("there is no operation in it, but %s; an operation has a type, a process, f and a value", list)
+		return problemf(0, "there is no operation in it, but %s; an operation has a type, a process, f and a value", list)
 	case len(passed) > 0:
 		h.Notes = append(h.Notes, "passed over: "+list)
 	}
@@ -181,6 +183,9 @@ func (r *reader) take(e *entry) error {
 		return err
 	}
 	if what != "" {
+		if e.kind == "" && r.typeless == nil {
+			r.typeless = e.lacksType()
+		}
 		if what != nemesis { // which each run of Jepsen has
 			r.passed[what]++
 		}
@@ -213,7 +218,7 @@ func (r *reader) step(e *entry) (uint64, error) {
 	last := &r.last
 	first := r.history.Entries == 1
 	if !first && (indexed != last.indexed || indexed && index <= last.index ||
-		!indexed && (timed && last.timed && e.at.before(last.at) || e.part != last.part && (r.format == Register || !(timed && last.timed)))) {
+		!indexed && (timed && last.timed && e.at.before(last.at) || e.part != last.part && (r.history.Format == Register || !(timed && last.timed)))) {
 		return 0, errDisorder
 	}
 	last.index, last.indexed, last.at, last.timed, last.part = index, indexed, e.at, timed, e.part
@@ -247,11 +252,15 @@ func (e *entry) message() (what string, err error) {
 	case e.kind == "" && (e.f == "" || nobody):
 		return "without a type", nil
 	case e.kind == "":
-		return "", problemf(e.line, "the type is missing; it should be invoke, ok, fail or info")
+		return "", e.lacksType()
 	case nobody && e.kind == "info" && e.f == "":
 		return "without a process", nil
 	}
 	return "", nil
+}
+
+func (e *entry) lacksType() error {
+	return problemf(e.line, "%s", e.lacks("type", "invoke, ok, fail or info"))
 }
 
 // faults are what nemeses do, by the first words of their names.
@@ -341,9 +350,10 @@ func (r *reader) open(e *entry, c *client, step uint64) error {
 		c.op.Outcome, c.op.Return = sim.Info, step
 		c.again = true
 	}
+	r.moveTo(position{step: step})
 	input, err := r.convert.input(e)
 	if err != nil {
-		return problemf(e.line, "%v", err)
+		return conversionProblem(e, err)
 	}
 	if len(r.spare) == 0 {
 		r.spare = make([]sim.Op, min(4096, 16+len(r.history.Ops))) // most histories are short
@@ -354,9 +364,23 @@ func (r *reader) open(e *entry, c *client, step uint64) error {
 	*op = sim.Op{ID: len(h.Ops), Client: c.id, Input: input, Call: step, Invoked: e.at.clock()}
 	h.Ops = append(h.Ops, op)
 	c.op, c.f, c.line = op, e.f, e.line
+	r.noteFinal(e, op)
 	c.key, _ = e.key.scalar(c.key[:0])
+	c.keyType = typeOf(e.key)
 	c.value, _ = e.value.scalar(c.value[:0])
 	return nil
+}
+
+func (r *reader) moveTo(at position) {
+	if c, ok := r.convert.(typed); ok {
+		c.moveTo(at)
+	}
+}
+
+func (r *reader) noteFinal(e *entry, op *sim.Op) {
+	if c, ok := r.convert.(convergent); ok && e.isFinal() {
+		c.markFinal(op)
+	}
 }
 
 func (r *reader) end(e *entry, c *client, step uint64) error {
@@ -368,6 +392,8 @@ func (r *reader) end(e *entry, c *client, step uint64) error {
 		return r.unbegun(e, c)
 	case c.op == nil:
 		return problemf(e.line, "%s of %s by process %s, which has nothing open; an invoke should come before it", e.kind, e.f, e.process)
+	case e.f == "" && c.f != "":
+		return problemf(e.line, "%s", e.lacks("f", fmt.Sprintf("the operation: %s, as in line %d", c.f, c.line)))
 	case e.f != c.f:
 		return problemf(e.line, "%s of %s by process %s, whose %s of line %d is open; the two should be the same", e.kind, e.f, e.process, c.f, c.line)
 	case c.again && c.endsAnother(e):
@@ -381,6 +407,8 @@ func (r *reader) end(e *entry, c *client, step uint64) error {
 	op := c.op
 	c.op = nil
 	op.Outcome, op.Return, op.Ended = outcome, step, e.at.clock()
+	r.moveTo(position{step: step, reading: true})
+	r.noteFinal(e, op)
 	end := r.convert.output
 	if outcome != sim.OK {
 		c, ok := r.convert.(partial)
@@ -391,7 +419,10 @@ func (r *reader) end(e *entry, c *client, step uint64) error {
 	}
 	output, err := end(e, op)
 	if err != nil {
-		return problemf(e.line, "%v", err)
+		return conversionProblem(e, err)
+	}
+	if outcome == sim.Fail && op.Outcome == sim.OK {
+		r.history.refused = append(r.history.refused, op)
 	}
 	op.Output = output
 	return nil
@@ -410,7 +441,7 @@ func (c *client) keyOf(e *entry) value {
 			return value{}
 		}
 	}
-	return e.process.tree.text(c.key)
+	return e.process.tree.spelled(c.key, c.keyType)
 }
 
 var outcomes = map[string]sim.Outcome{"ok": sim.OK, "fail": sim.Fail, "info": sim.Info}

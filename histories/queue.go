@@ -89,3 +89,5 @@ func (c *queue) judge(ops []*sim.Op) checkers.Result {
 	}
 	return checkers.Queue(c.options, ops)
 }
+
+func (c *queue) gap(ops []*sim.Op) gap { return evidence{write: "enqueue", read: "dequeue"}.gap(ops) }

@@ -17,6 +17,9 @@ type rowSource struct {
 	began bool // there was an operation
 	log   bool // operations stand behind the name of a logger
 	run   int  // how many runs of a test have begun
+
+	first     string // the first line that is not blank, for errors
+	firstLine int
 }
 
 // lines reads one line after the other.
@@ -50,8 +53,15 @@ func (l *lines) next() ([]byte, error) {
 func (s *rowSource) next(e *entry) error {
 	for {
 		row, err := s.lines.next()
+		if err == io.EOF && !s.began {
+			return problemf(s.firstLine, "%q is neither EDN nor JSON, nor the header of a table with the fields type and f, and no line is "+
+				"an operation as in Jepsen's history.txt", s.first)
+		}
 		if err != nil {
 			return err
+		}
+		if s.first == "" {
+			s.first, s.firstLine = excerpt(row), s.lines.n
 		}
 		if bytes.Contains(row, runBegins) {
 			s.run++
@@ -132,7 +142,7 @@ func (p *ednParser) operation(row []byte, e *entry) (bool, error) {
 			if i < 3 {
 				return false, nil
 			}
-			return false, problemf(e.line, "an operation is cut off or not EDN: %v; it should be: process, :type, :f and value", err)
+			return false, problemf(e.line, "the value of an operation is cut off or not EDN: %v; it should be: process, :type, :f and value", err)
 		}
 		values[i] = value{p.tree, at}
 		if i == 0 {

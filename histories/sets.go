@@ -2,6 +2,7 @@ package histories
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -10,7 +11,13 @@ import (
 // sets only grow.
 type sets struct {
 	names
+	finals
 	options checkers.SetOptions
+	repeats bool // a read may list an element more than once, as in Maelstrom
+}
+
+func newSets(o *Options, repeats bool) *sets {
+	return &sets{options: checkers.SetOptions{Linearizable: o.Linearizable}, repeats: repeats}
 }
 
 func (c *sets) input(e *entry) (any, error) {
@@ -20,6 +27,7 @@ func (c *sets) input(e *entry) (any, error) {
 	}
 	switch e.f {
 	case "add", "broadcast", "write": // as the rows of a table, in Jepsen's tests of comments
+		c.repeats = c.repeats || e.f == "broadcast"
 		name, ok := c.of(v)
 		if !ok {
 			return nil, fmt.Errorf("%s of %s; it should be a number or a text, or [key element]", e.f, v)
@@ -44,7 +52,15 @@ func (c *sets) output(e *entry, op *sim.Op) (any, error) {
 		}
 	} // else the elements stand alone, as some tools have them
 	elements, err := c.list(v)
+	if c.repeats {
+		slices.Sort(elements)
+		elements = slices.Compact(elements)
+	}
 	return checkers.Elements(elements), err
 }
 
-func (c *sets) judge(ops []*sim.Op) checkers.Result { return checkers.Sets(c.options, ops) }
+func (c *sets) judge(ops []*sim.Op) checkers.Result {
+	return c.checkFinalReads(checkers.Sets(c.options, ops), ops)
+}
+
+func (c *sets) gap(ops []*sim.Op) gap { return evidence{write: "add", read: "read"}.gap(ops) }

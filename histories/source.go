@@ -22,18 +22,21 @@ func open(r io.Reader, o Options) (source, Format, error) {
 	if o.Progress != nil {
 		r = &counted{in: r, tell: o.Progress}
 	}
-	b := bufio.NewReaderSize(charset.NewReader(bufio.NewReaderSize(r, enough)), enough)
+	b, err := decompressed(r)
+	if err != nil {
+		return nil, "", err
+	}
+	b = bufio.NewReaderSize(charset.NewReader(b), enough)
 	if head, _ := b.Peek(enough); endsLinesWithReturns(head) {
 		b = bufio.NewReaderSize(returns{b}, enough)
 	}
 	format := o.Format
 	if format == "" {
-		var err error
 		if format, err = detect(b); err != nil {
-			return nil, "", err
+			return nil, format, err
 		}
 	}
-	t := new(tree)
+	t := &tree{stringKeys: format == JSON || format == CSV}
 	switch format {
 	case EDN:
 		return &formSource{forms: forms{in: b, edn: true, line: 1}, edn: ednParser{tree: t}}, format, nil
@@ -63,14 +66,14 @@ func detect(b *bufio.Reader) (Format, error) {
 		rest = bytes.TrimLeft(rest, blanks)
 	}
 	if len(rest) == 0 {
-		return "", errors.New("it is empty; a history has at least one entry")
+		return "", problemf(0, "it is empty; a history has at least one entry")
 	}
 	first, _, _ := bytes.Cut(rest, []byte{'\n'})
 	if _, ok := logged(first); ok {
 		return Register, nil
 	}
 	if bytes.HasPrefix(bytes.TrimLeft(rest, "[{"+blanks), []byte("'")) {
-		return "", errors.New("its texts are in single quotes, as Python prints them; json.dumps writes JSON")
+		return JSON, problemf(1, "its texts are in single quotes, as Python prints them; json.dumps writes JSON")
 	}
 	if format := formOf(rest); format != "" {
 		return format, nil
@@ -184,13 +187,13 @@ func (s *formSource) read(form []byte, e *entry) (err error) {
 			err = errors.New("something follows the entry's last bracket")
 		}
 		if err != nil {
-			return problemf(e.line+linesIn(form, s.edn.at), "not EDN: %v", err)
+			return problemf(e.line+linesIn(form, s.edn.at), "not EDN: %s%v", inField(s.edn.field), err)
 		}
 	} else {
 		s.json.tree.reset()
 		v.tree = s.json.tree
 		if v.at, err = s.json.parse(form); err != nil {
-			return problemf(e.line+linesIn(form, int(s.json.decoder.InputOffset())), "not JSON: %v", err)
+			return problemf(e.line+linesIn(form, s.json.failedAt), "not JSON: %v", err)
 		}
 	}
 	if err = e.fill(v); err == nil && e.kind == "" && e.f == "" {

@@ -11,6 +11,7 @@ import (
 // transactions are on registers.
 type transactions struct {
 	names
+	finals
 	options *Options
 	judges  registerJudge
 	written map[element]int // the line
@@ -171,12 +172,16 @@ func (c *transactions) judgeFrom(initial string, ops []*sim.Op) checkers.Result 
 	case many:
 		return checkers.Linearizable(c.model(initial), ops)
 	case forks:
-		return checkers.LongFork(ops)
+		return c.checkFinalReads(checkers.LongFork(ops), ops)
 	}
 	if initial != "" {
 		ops = emptied(ops, initial)
 	}
-	return isolation(checkers.RegisterTransactions(checkers.TxnOptions{Level: c.options.Level}, ops))
+	return c.checkFinalReads(isolation(checkers.RegisterTransactions(checkers.TxnOptions{Level: c.options.Level}, ops)), ops)
+}
+
+func (c *transactions) gap(ops []*sim.Op) gap {
+	return evidence{write: "write", read: "read", anyOrder: true}.gap(ops)
 }
 
 // emptied has reads that found nothing where they found this text.

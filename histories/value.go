@@ -39,7 +39,10 @@ type node struct {
 }
 
 // tree is all values of one entry. The first node is not used.
-type tree struct{ nodes []node }
+type tree struct {
+	nodes      []node
+	stringKeys bool // maps may come from JSON, where every key is a string
+}
 
 func (t *tree) reset() { t.nodes = append(t.nodes[:0], node{}) }
 
@@ -54,6 +57,19 @@ func (t *tree) text(b []byte) value {
 		return value{}
 	}
 	return value{t, t.add(node{kind: text, text: b})}
+}
+
+// spelled adds a scalar of a type again, from its spelling.
+func (t *tree) spelled(b []byte, as scalarType) value {
+	v := t.text(b)
+	switch {
+	case v.at == 0:
+	case as == numberType:
+		v.at = t.number(b)
+	case as == booleanType:
+		*v.node() = node{kind: boolean, num: int64(bytes.Count(b, []byte("true")))}
+	}
+	return v
 }
 
 // hang puts an item into a collection, behind the last one there is, if there is one, and returns it.
@@ -170,7 +186,7 @@ func (v value) some() (first [4]value, n int) {
 	return first, n
 }
 
-// scalar appends what a value is by itself: 7 and "7" are the same. It is false for collections and nothing.
+// scalar appends the spelling of a value, which 7 and "7" share. It is false for collections and nothing.
 func (v value) scalar(buf []byte) ([]byte, bool) {
 	switch v.kind() {
 	case integer:

@@ -111,7 +111,7 @@ func TestWhatWorksIsValid(t *testing.T) {
 			valid := 0
 			for seed := range seeds {
 				r := rand.New(rand.NewPCG(seed, 15))
-				text := worked(r, 5+r.IntN(40), c.make(r))
+				text := worked(r, 15+r.IntN(40), c.make(r))
 				_, result, err := check(t, c.model, text, c.options)
 				require.NoError(t, err, "seed %d:\n%s", seed, text)
 				require.NotEqual(t, checkers.Invalid, result.Verdict, "seed %d: %v\n%s", seed, result, text)

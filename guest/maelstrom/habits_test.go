@@ -41,6 +41,7 @@ func TestHabitsThatMaelstromAllows(t *testing.T) {
 		{"echo", "notifies"},
 		{"broadcast", "peers in topology"},
 		{"broadcast", "slow topology"},
+		{"broadcast", "twice"},
 		{"lin-kv", "forwards to the service"},
 	} {
 		t.Run(test.workload+" "+test.habit, func(t *testing.T) {

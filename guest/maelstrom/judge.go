@@ -40,7 +40,7 @@ func (t Test) Judge(r *harness.Run) {
 }
 
 // atLine is where package histories tells of a line.
-var atLine = regexp.MustCompile(`^line \d+: `)
+var atLine = regexp.MustCompile(`^line \d+: (in the field "value": )?`)
 
 func (t Test) judge(ops []*sim.Op) checkers.Result {
 	model, err := histories.FindModel(t.Workload)

@@ -1,0 +1,115 @@
+package histories
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// A problem is an error in the content of a file.
+type problem struct {
+	line int // 0: it concerns the whole file
+	text string
+}
+
+func (p *problem) Error() string {
+	if p.line == 0 {
+		return p.text
+	}
+	return fmt.Sprintf("line %d: %s", p.line, p.text)
+}
+
+func problemf(line int, format string, args ...any) error {
+	return &problem{line, fmt.Sprintf(format, args...)}
+}
+
+// fieldError is an error of a converter that names its field. All other errors of converters are about the value.
+type fieldError string
+
+func (e fieldError) Error() string { return string(e) }
+
+// conversionProblem adds the line and the field to an error of a converter.
+func conversionProblem(e *entry, err error) error {
+	var named fieldError
+	switch {
+	case errors.As(err, &named):
+		return problemf(e.line, "%v", err)
+	case e.value.kind() == missing:
+		return problemf(e.line, "%s", e.lacks("value", "the argument or result"))
+	}
+	return problemf(e.line, `in the field "value": %v`, err)
+}
+
+// lacks says that an entry has no field of this name and meaning, and which fields it has instead.
+func (e *entry) lacks(field, meaning string) string {
+	sentence := fmt.Sprintf("the field %q (%s) is missing", field, meaning)
+	if there := fieldNames(e.all, true); there != "" {
+		sentence += "; the entry has " + there
+	}
+	return sentence
+}
+
+// fieldNames lists the keys of a map, and if nested those of the maps directly in it: Call, Input {Type, Txn}.
+func fieldNames(v value, nested bool) string {
+	const most = 12
+	if v.kind() != dict {
+		return ""
+	}
+	var list []string
+	for key, val := range v.pairs() {
+		if len(list) == most {
+			list = append(list, "…")
+			break
+		}
+		spelling, _ := key.scalar(nil)
+		name := excerpt(spelling)
+		if nested && val.kind() == dict {
+			name += " {" + fieldNames(val, false) + "}"
+		}
+		list = append(list, name)
+	}
+	return strings.Join(list, ", ")
+}
+
+// excerpt returns the beginning of the first line of some input.
+func excerpt(input []byte) string {
+	const most = 60
+	line, _, _ := strings.Cut(string(input[:min(len(input), most+1)]), "\n")
+	if len(line) > most {
+		line = line[:most] + "…"
+	}
+	return strings.TrimSpace(strings.ToValidUTF8(line, ""))
+}
+
+// inField begins a sentence about the syntax of a field, if the field is known.
+func inField(name string) string {
+	if name == "" {
+		return ""
+	}
+	return fmt.Sprintf("in the field %q, ", name)
+}
+
+// sample is an invocation that a model accepts, with its value in EDN and in JSON.
+type sample struct{ f, edn, json string }
+
+// in returns the sample as a file of a format has it.
+func (s sample) in(format Format) string {
+	switch format {
+	case JSON:
+		return fmt.Sprintf(`{"type": "invoke", "process": 0, "f": %q, "value": %s}`, s.f, s.json)
+	case CSV:
+		return fmt.Sprintf("type,process,f,value\n  invoke,0,%s,%s", s.f, s.edn)
+	case Register:
+		return fmt.Sprintf("0 :invoke :%s %s", s.f, s.edn)
+	}
+	return fmt.Sprintf("{:type :invoke, :process 0, :f :%s, :value %s}", s.f, s.edn)
+}
+
+// withSample adds a well-formed entry to a problem, on lines of its own. Other errors stay as they are.
+func withSample(err error, m *Model, format Format) error {
+	var p *problem
+	if !errors.As(err, &p) {
+		return err
+	}
+	return fmt.Errorf("%w\nan entry for this model looks like:\n  %s", err, m.sample.in(format))
+}
