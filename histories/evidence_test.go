@@ -314,7 +314,8 @@ func TestSamplesAreWellFormed(t *testing.T) {
 	for _, m := range Models() {
 		assert.True(t, json.Valid([]byte(m.sample.in(JSON))), m.Name)
 		for _, format := range Formats() {
-			h, _, err := Check(strings.NewReader(m.sample.in(format)), m, Options{})
+			entry, header, _ := strings.Cut(m.sample.in(format), " below the header ")
+			h, _, err := Check(strings.NewReader(header+"\n"+entry), m, Options{})
 			require.NoError(t, err, "%s in %s", m.Name, format)
 			assert.Equal(t, format, h.Format)
 			assert.Len(t, h.Ops, 1)
@@ -325,8 +326,8 @@ func TestSamplesAreWellFormed(t *testing.T) {
 func TestErrorsNameTheField(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"Call": 1, "Return": 2, "Input": {"Type": "put", "Put": {}}}`: `line 1: the field "f" (the operation: read, write) is missing; ` +
-			"the entry has Call, Return, Input {Type, Put}\nan entry for this model looks like:\n" +
-			`  {"type": "invoke", "process": 0, "f": "write", "value": 1}`,
+			"the entry has Call, Return, Input {Type, Put}; an entry for this model looks like " +
+			`{"type": "invoke", "process": 0, "f": "write", "value": 1}`,
 		"{:type :invoke, :process 0, :f :write, :val 1}":       `line 1: the field "value" (the argument or result) is missing; the entry has type, process, f, val`,
 		rows("invoke 0 write 1") + "{:type :ok, :process 0}":   `line 2: the field "f" (the operation: write, as in line 1) is missing; the entry has type, process`,
 		"{:type :invoke, :process 0, :f :read, :key [1]}":      `line 1: the field "key" is a list`,

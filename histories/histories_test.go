@@ -300,7 +300,7 @@ func TestBadFiles(t *testing.T) {
 // complaint returns an error about the content of a file without the sample entry, which it must have.
 func complaint(t *testing.T, err error) string {
 	require.Error(t, err)
-	text, _, hasSample := strings.Cut(err.Error(), "\nan entry for this model looks like:\n")
+	text, _, hasSample := strings.Cut(err.Error(), "; an entry for this model looks like ")
 	require.True(t, hasSample, err)
 	return text
 }

@@ -98,18 +98,18 @@ func (s sample) in(format Format) string {
 	case JSON:
 		return fmt.Sprintf(`{"type": "invoke", "process": 0, "f": %q, "value": %s}`, s.f, s.json)
 	case CSV:
-		return fmt.Sprintf("type,process,f,value\n  invoke,0,%s,%s", s.f, s.edn)
+		return fmt.Sprintf("invoke,0,%s,%s below the header type,process,f,value", s.f, s.edn)
 	case Register:
 		return fmt.Sprintf("0 :invoke :%s %s", s.f, s.edn)
 	}
 	return fmt.Sprintf("{:type :invoke, :process 0, :f :%s, :value %s}", s.f, s.edn)
 }
 
-// withSample adds a well-formed entry to a problem, on lines of its own. Other errors stay as they are.
+// withSample adds a well-formed entry to a problem. Other errors stay as they are.
 func withSample(err error, m *Model, format Format) error {
 	var p *problem
 	if !errors.As(err, &p) {
 		return err
 	}
-	return fmt.Errorf("%w\nan entry for this model looks like:\n  %s", err, m.sample.in(format))
+	return fmt.Errorf("%w; an entry for this model looks like %s", err, m.sample.in(format))
 }

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
@@ -50,7 +50,7 @@ func (t Test) judge(ops []*sim.Op) checkers.Result {
 	level, _ := t.level() // Check has looked
 	_, result, err := histories.Check(bytes.NewReader(history(ops, t.workload().eventual)), model, histories.Options{Format: histories.JSON, Level: level})
 	if err != nil { // an answer is not of the form that it should have
-		why, _, _ := strings.Cut(atLine.ReplaceAllString(err.Error(), ""), "\n") // the rest is about the format of files
+		why := atLine.ReplaceAllString(cmp.Or(errors.Unwrap(err), err).Error(), "") // the wrapper is about the format of files
 		return checkers.Result{Verdict: checkers.Invalid, Anomaly: "malformed answer", Detail: why}
 	}
 	result.Ops, result.Shown = own(ops, result.Ops), own(ops, result.Shown)
