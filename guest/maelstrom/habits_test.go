@@ -170,3 +170,16 @@ func TestShrunkPlansFitTheWorld(t *testing.T) {
 	require.NoError(t, err)
 	assert.NoError(t, s.Check(*small.Plan()))
 }
+
+// Shrinking moves faults and operations to time zero. The small plan must still fail only because of the bug.
+func TestShrunkPlansPassOnceTheBugIsFixed(t *testing.T) {
+	s := cluster(t, "broadcast", "hasty")
+	r := s.Run(shortPlan(s, 1, 6, true), harness.Options{})
+	small, err := s.Shrink(t.Context(), &r, harness.ShrinkOptions{Workers: 1})
+	require.NoError(t, err)
+	require.Zero(t, small.Plan().Faults[0].At)
+	for _, habit := range []string{"", "service in init", "peers in init", "peers in topology"} {
+		fixed := cluster(t, "broadcast", habit).Run(*small.Plan(), harness.Options{})
+		assert.Equal(t, checkers.Valid, fixed.Verdict, "%s: %s", habit, fixed.Line())
+	}
+}

@@ -90,7 +90,8 @@ func TestWrongNodesAreFound(t *testing.T) {
 		{"echo", "chatty", "nodes speak Maelstrom's protocol", `n0 prints a line that is no message: "hello"`},
 		{"echo", "untyped", "nodes speak Maelstrom's protocol", "prints a message without a type"},
 		{"echo", "silent", "clients are served", "n0 has not answered init"},
-		{"echo", "faint", "no node ends", "panic: too much"},
+		{"echo", "faint", "no program panics", "too much"},
+		{"echo", "quits", "no node ends", "has ended with code 3"},
 	} {
 		t.Run(test.workload+" "+test.mistake, func(t *testing.T) {
 			s := cluster(t, test.workload, test.mistake)

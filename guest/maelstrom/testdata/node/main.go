@@ -155,6 +155,9 @@ var workloads = map[string]func(m message) object{
 		if mistake == "faint" {
 			panic("too much")
 		}
+		if mistake == "quits" {
+			os.Exit(3)
+		}
 		return object{"echo": m.Body["echo"]}
 	},
 	"unique-ids": func(m message) object {
