@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +21,11 @@ type address struct {
 	creds string // file
 	ca    string // file
 	token string
+	// tokenTLS says that the server is a campaign's own and has TLS, so that the token verifies it.
+	tokenTLS bool
 }
+
+const tokenTLSFlag = "token-tls"
 
 // tokenVariable has the token of the server; workers that are started here get it from there, too.
 const tokenVariable = "SEEDBED_TOKEN"
@@ -38,6 +43,9 @@ func (a *address) args() (list []string) {
 		if f[1] != "" {
 			list = append(list, f[0], f[1])
 		}
+	}
+	if a.tokenTLS {
+		list = append(list, "--"+tokenTLSFlag)
 	}
 	return list
 }
@@ -62,23 +70,62 @@ func (a *address) connect(name string, say io.Writer) (*nats.Conn, error) {
 		}),
 		nats.ReconnectHandler(func(*nats.Conn) { fmt.Fprintf(say, "%s answers again\n", a) }),
 	}
+	c, err := a.dial(options...)
+	// With --ca the user has said whom to trust, and without a token there is nothing to verify by.
+	if sawTokenCertificate(err) && a.ca == "" && a.token != "" {
+		a.tokenTLS = true
+		c, err = a.dial(options...)
+	}
+	if err != nil {
+		return nil, a.explain(err)
+	}
+	return c, nil
+}
+
+func (a *address) dial(options ...nats.Option) (*nats.Conn, error) {
 	if a.creds != "" {
 		options = append(options, nats.UserCredentials(a.creds))
 	}
-	if a.ca != "" {
+	if a.tokenTLS {
+		options = append(options, nats.Secure(tokenClientTLS(a.token)))
+	} else if a.ca != "" {
 		options = append(options, nats.RootCAs(a.ca))
 	}
 	if a.token != "" {
 		options = append(options, nats.Token(a.token))
 	}
-	c, err := nats.Connect(a.url, options...)
+	return nats.Connect(a.url, options...)
+}
+
+// explain says why a connection failed, and what to do about it.
+func (a *address) explain(err error) error {
+	untrusted := new(tls.CertificateVerificationError)
 	switch {
-	case err == nil:
-		return c, nil
 	case errors.Is(err, nats.ErrAuthorization):
-		return nil, fmt.Errorf("%s refuses to let this in: give --creds FILE, or a token in %s", a, tokenVariable)
+		return fmt.Errorf("%s refuses to let this in: give --creds FILE, or a token in %s", a, tokenVariable)
+	case errors.Is(err, errWrongToken) && a.token == "":
+		return fmt.Errorf("%s needs its token in %s", a, tokenVariable)
+	case errors.Is(err, errWrongToken):
+		return fmt.Errorf("%s has another token than the one in %s", a, tokenVariable)
+	case sawTokenCertificate(err):
+		return fmt.Errorf("%s is a campaign's own server, which its token verifies: set %s, and leave out --ca",
+			a, tokenVariable)
+	case errors.As(err, &untrusted):
+		return fmt.Errorf("%s has a certificate that is not trusted (%w): name its authority with --ca FILE, "+
+			"and use a host name that it is valid for", a, untrusted.Err)
+	case errors.Is(err, nats.ErrSecureConnWanted):
+		return fmt.Errorf("%s has no TLS: turn it on there, or write nats:// and leave out --ca", a)
 	}
-	return nil, fmt.Errorf("%s cannot be reached: %s", a, strings.ReplaceAll(err.Error(), a.url, a.String()))
+	return fmt.Errorf("%s cannot be reached: %s", a, strings.ReplaceAll(err.Error(), a.url, a.String()))
+}
+
+// plaintextWarning is a line for a connection that leaves this machine unencrypted, and empty for any other.
+func (a *address) plaintextWarning(c *nats.Conn) string {
+	_, err := c.TLSConnectionState()
+	if local, _ := isLoopback(c.ConnectedAddr()); local || !errors.Is(err, nats.ErrConnectionNotTLS) {
+		return ""
+	}
+	return fmt.Sprintf("warning: %s has no TLS, so credentials, jobs and findings cross the network unencrypted\n", a)
 }
 
 // isLoopback reports whether only this machine reaches an address.

@@ -1,8 +1,10 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -12,11 +14,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/spf13/pflag"
 
 	"github.com/seedbed-sim/seedbed/harness"
@@ -45,18 +49,19 @@ var thisBuild = sync.OnceValue(func() string {
 const campaignHelp = `Sweep seeds on this machine and any others, until all are done, the time is over, or you stop it. What has come of them is kept: the same
 command goes on where it was, whatever has ended it. At the end it prints what one sweep over the same seeds would.
 
-Without --nats it starts a server of its own, which only this machine reaches unless you say otherwise.
+Without --nats it starts a server of its own, which only this machine reaches unless you say otherwise. Beyond
+loopback that server needs a token in SEEDBED_TOKEN, and uses TLS with a certificate that workers verify by the token.
 
 Usage:
   seedbed campaign [SCENARIO…] [--seeds A-B,C | --for TIME] [--workers N] [--dir DIR] [--nats URL | --listen ADDRESS] [--name CAMPAIGN]
   seedbed campaign status                        how far it is
-  seedbed campaign findings                      what campaigns have found, also earlier ones
-  seedbed campaign issue ID                      one of them, as a text for an issue
+  seedbed campaign findings [--ledger URL]       what campaigns have found, also earlier ones
+  seedbed campaign issue ID [--ledger URL]       one of them, as a text for an issue
 
 Examples:
   seedbed campaign                               all scenarios, until you stop it
   seedbed campaign raft --seeds 1-1000000        a million seeds of each of them
-  seedbed campaign --nats nats://10.0.0.7:4222   on a server that is there, where others can help
+  seedbed campaign --nats tls://10.0.0.7:4222    on a server that is there, where others can help
 
 Flags:
 `
@@ -69,7 +74,9 @@ type options struct {
 	spent             time.Duration
 	workers           int
 	even              bool
-	http              string
+	page              pageOptions
+	certFile, keyFile string
+	certificate       *tls.Certificate // of these files; nil without them
 	ledger            string
 	notify, template  string
 }
@@ -86,7 +93,11 @@ func Run(registry *harness.Registry, args []string, stdout, stderr io.Writer) (c
 		f.DurationVar(&o.spent, "for", 0, "go on for this `TIME`, such as 8h")
 		f.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "run `N` jobs at once on this machine; it may be 0 if others help")
 		f.BoolVar(&o.even, "even", false, "give all scenarios the same, whatever they show")
-		f.StringVar(&o.http, "http", "127.0.0.1:0", "serve a page and metrics for Prometheus at this `ADDRESS`")
+		f.StringVar(&o.page.listen, "http", anyLoopbackPort, "serve a page and metrics for Prometheus at this `ADDRESS`")
+		f.StringSliceVar(&o.page.hosts, "http-host", nil, "serve the page under this host `NAME` too; may be repeated")
+		f.BoolVar(&o.page.insecure, "http-insecure", false, "serve the page without TLS, even beyond loopback")
+		f.StringVar(&o.certFile, "tls-cert", "", "use the certificate in this PEM `FILE` for the server and for --http")
+		f.StringVar(&o.keyFile, "tls-key", "", "the private key of --tls-cert, as a PEM `FILE`")
 		f.StringVar(&o.ledger, "ledger", "", "keep findings in this database, postgres://HOST/NAME or sqlite:FILE, as `URL`; on the server unless given")
 		f.StringVar(&o.notify, "notify", "", "for each new finding run this `COMMAND`, which gets it as JSON, or post it to this URL")
 		f.StringVar(&o.template, "template", "", "what is said of a finding, as a template in this `FILE`: its first line is the title")
@@ -98,8 +109,11 @@ func Run(registry *harness.Registry, args []string, stdout, stderr io.Writer) (c
 	if err != nil {
 		return 2, err
 	}
-	if len(names) > 0 && questions[names[0]] != nil {
+	if len(names) > 0 && slices.Contains(questions, names[0]) {
 		return o.ask(names, stdout, stderr)
+	}
+	if err := o.checkListeners(); err != nil {
+		return 2, err
 	}
 	list, err := registry.Match(names...)
 	if err != nil {
@@ -108,16 +122,14 @@ func Run(registry *harness.Registry, args []string, stdout, stderr io.Writer) (c
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process
-	if o.spent > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, o.spent)
-		defer cancel()
-	}
-	done, err := o.run(ctx, list, wanted, stderr)
+	c, err := o.run(ctx, registry, list, wanted, stderr)
 	if err != nil {
 		return 2, err
 	}
-	return o.print(done, stdout, stderr)
+	if code, err = o.print(c.results(), stdout, stderr); code == 0 && err == nil && c.lostSeeds() {
+		return 2, errors.New("some seeds have no verdict, because they crashed every worker that ran them")
+	}
+	return code, err
 }
 
 // check refuses flags that make no sense.
@@ -143,8 +155,22 @@ func (o *options) check() (wanted seeds.Ranges, err error) {
 	return wanted, nil
 }
 
+// checkListeners reads the certificate, and refuses a page that lacks one.
+func (o *options) checkListeners() (err error) {
+	if o.certificate, err = loadCertificate(o.certFile, o.keyFile); err != nil {
+		return err
+	}
+	// The default page is for a browser on this machine, which would reject a certificate for the machine's public name.
+	if o.page.listen != anyLoopbackPort && !o.page.insecure {
+		o.page.certificate = o.certificate
+	}
+	return o.page.check()
+}
+
 // run coordinates the campaign, with workers of this machine.
-func (o *options) run(ctx context.Context, list []*harness.Scenario, wanted seeds.Ranges, stderr io.Writer) (*results.Results, error) {
+func (o *options) run(
+	ctx context.Context, registry *harness.Registry, list []*harness.Scenario, wanted seeds.Ranges, stderr io.Writer,
+) (*coordinator, error) {
 	if err := os.MkdirAll(o.dir, 0o777); err != nil {
 		return nil, fmt.Errorf("--dir: %w", err)
 	}
@@ -168,6 +194,7 @@ func (o *options) run(ctx context.Context, list []*harness.Scenario, wanted seed
 	if c.cases, err = openCasebook(ctx, l, c.id, stderr); err != nil {
 		return nil, err
 	}
+	c.cases.find = finderFor(registry, list)
 	if o.notify != "" {
 		n, err := newNotifier(l, o.notify, o.template)
 		if err != nil {
@@ -177,62 +204,94 @@ func (o *options) run(ctx context.Context, list []*harness.Scenario, wanted seed
 	}
 	w := window{ledger: l}
 	w.latest.Store(c.status())
-	url, shut, err := w.open(o.http)
+	url, shut, err := w.open(o.page)
 	if err != nil {
 		return nil, err
 	}
 	defer shut()
 	fmt.Fprintf(stderr, "to watch it: %s\nothers can help: seedbed worker --nats %s --name %s\n", url, &o.address, o.name)
 
-	ctx, cancel := context.WithCancelCause(ctx)
+	investigating, stopInvestigating := context.WithCancel(ctx)
+	defer stopInvestigating()
+	var investigator sync.WaitGroup
+	drain := make(chan struct{})
+	investigator.Go(func() { c.cases.work(investigating, drain) })
+	err = o.sweep(ctx, c, &w, stderr)
+	close(drain)
+	if err != nil {
+		stopInvestigating()
+	} else if o.spent > 0 {
+		defer time.AfterFunc(investigationGrace, stopInvestigating).Stop()
+	}
+	investigator.Wait()
+	c.publish(context.WithoutCancel(ctx), c.status())
+	return c, err
+}
+
+// investigationGrace is how long a campaign may exceed --for to make plans for its last findings. The next campaign
+// makes those that are left.
+const investigationGrace = time.Minute
+
+// sweep runs seeds until all are done, the time is over, or ctx ends.
+func (o *options) sweep(ctx context.Context, c *coordinator, w *window, stderr io.Writer) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if o.spent > 0 {
+		timer := time.AfterFunc(o.spent-time.Since(c.began), cancel)
+		defer timer.Stop()
+	}
 	var crew sync.WaitGroup
+	var refused error
 	if o.workers > 0 {
 		crew.Go(func() {
-			if err := keepWorkers(ctx, o.workers, &o.address, o.name, stderr); err != nil {
-				cancel(err)
-			}
+			refused = keepWorkers(ctx, o.workers, &o.address, o.name, stderr)
+			cancel()
 		})
 	}
-	crew.Go(func() { c.cases.work(ctx) })
-	if err = c.run(ctx, func(s *Status) { w.latest.Store(s) }); err == nil {
-		c.cases.finish(ctx)
-		w.latest.Store(c.status())
-	}
-	refused := context.Cause(ctx)
-	cancel(nil)
+	err := c.run(ctx, w.latest.Store)
+	cancel()
 	crew.Wait()
-	if err == nil && refused != nil && !errors.Is(refused, context.Canceled) && !errors.Is(refused, context.DeadlineExceeded) {
-		err = refused
-	}
-	if err != nil {
-		return nil, err
-	}
-	return c.results(), nil
+	return cmp.Or(err, refused)
 }
 
 // enter connects to the server, which it starts if there is none. leave undoes that.
 func (o *options) enter(ctx context.Context, stderr io.Writer) (q *queue, leave func(), err error) {
-	shut := func() {}
+	var own *ownServer
 	if o.url == "" {
-		s, err := startServer(o.dir, o.listen, &o.address, stderr)
-		if err != nil {
+		if own, err = startServer(o.dir, o.listen, o.certificate, &o.address, stderr); err != nil {
 			return nil, nil, err
 		}
-		shut, stderr = s.stop, io.Discard // it says itself what is wrong with it
+		stderr = io.Discard // it says itself what is wrong with it
 	}
-	conn, err := o.connect("seedbed campaign", stderr)
+	conn, leave, err := o.connectTo(own, stderr)
 	if err != nil {
-		shut()
 		return nil, nil, err
-	}
-	leave = func() {
-		conn.Close()
-		shut()
 	}
 	if q, err = openQueue(ctx, conn, o.name, stderr); err != nil {
 		leave()
 	}
 	return q, leave, err
+}
+
+// connectTo connects to the server. own is nil unless this process runs it; leave, or an error, then stops it.
+func (o *options) connectTo(own *ownServer, stderr io.Writer) (conn *nats.Conn, leave func(), err error) {
+	conn, err = o.connect("seedbed campaign", stderr)
+	leave = func() {
+		conn.Close() // which takes nil
+		if own != nil {
+			own.stop()
+		}
+	}
+	if err != nil {
+		leave()
+		return nil, nil, err
+	}
+	fmt.Fprint(stderr, o.plaintextWarning(conn))
+	return conn, leave, nil
+}
+
+func (c *coordinator) lostSeeds() bool {
+	return slices.ContainsFunc(c.goals, func(g *goal) bool { return len(g.lost) > 0 })
 }
 
 // results are those of all scenarios of which seeds were run.

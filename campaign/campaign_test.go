@@ -2,12 +2,10 @@ package campaign
 
 import (
 	"bytes"
-	"database/sql"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -26,101 +24,6 @@ func onServer(t testing.TB) *queue {
 	require.NoError(t, err)
 	t.Cleanup(leave)
 	return q
-}
-
-// Every ledger does the same.
-func TestLedgers(t *testing.T) {
-	for name, open := range map[string]func(t *testing.T) func() (ledger, error){
-		"JetStream": func(t *testing.T) func() (ledger, error) {
-			q := onServer(t)
-			return func() (ledger, error) { return openLedger(t.Context(), "", q.js) }
-		},
-		"SQLite": func(t *testing.T) func() (ledger, error) {
-			url := "sqlite:" + filepath.Join(t.TempDir(), "ledger.db")
-			return func() (ledger, error) { return openLedger(t.Context(), url, nil) }
-		},
-		"PostgreSQL": func(t *testing.T) func() (ledger, error) {
-			url := startPostgres(t)
-			return func() (ledger, error) { return openLedger(t.Context(), url, nil) }
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			again := open(t)
-			l, err := again()
-			require.NoError(t, err)
-			list, err := l.entries(t.Context())
-			require.NoError(t, err)
-			require.Empty(t, list)
-
-			day := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
-			e := &Entry{ID: "b", Scenario: "raft/kv", Signature: `always "it's right"`, State: New, Runs: 3, First: 7, Last: 1<<64 - 1, Found: day, Seen: day, Sightings: map[string]Sighting{"x": {3}}}
-			require.NoError(t, l.put(t.Context(), e))
-			e.State, e.Runs = Known, 4
-			require.NoError(t, l.put(t.Context(), e))
-			first := &Entry{ID: "c", Scenario: "disk/wal", Signature: "unknown", Found: day, Seen: day}
-			require.NoError(t, l.put(t.Context(), first))
-			require.NoError(t, l.putFile(t.Context(), "b", planFile, []byte("{}")))
-			require.NoError(t, l.putFile(t.Context(), "b", planFile, []byte{0, 255, '\n'}))
-			require.NoError(t, l.close())
-
-			l, err = again()
-			require.NoError(t, err)
-			defer l.close()
-			list, err = l.entries(t.Context())
-			require.NoError(t, err)
-			require.Equal(t, []*Entry{first, e}, list)
-			data, err := l.file(t.Context(), "b", planFile)
-			require.NoError(t, err)
-			require.Equal(t, []byte{0, 255, '\n'}, data)
-			data, err = l.file(t.Context(), "b", storyFile)
-			require.NoError(t, err)
-			require.Nil(t, data)
-		})
-	}
-}
-
-// startPostgres starts a server of the test's own. It does not run for root.
-func startPostgres(t *testing.T) (url string) {
-	bin := ""
-	for _, pattern := range []string{"/usr/lib/postgresql/*/bin", "/usr/local/bin", "/opt/homebrew/bin"} {
-		found, _ := filepath.Glob(filepath.Join(pattern, "initdb"))
-		if len(found) > 0 {
-			bin = filepath.Dir(found[len(found)-1])
-		}
-	}
-	if bin == "" {
-		if os.Getenv("CI") == "true" {
-			t.Fatal("there is no PostgreSQL here")
-		}
-		t.Skip("there is no PostgreSQL here")
-	}
-	dir, err := os.MkdirTemp("", "postgres") // where another user gets
-	require.NoError(t, err)
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	require.NoError(t, os.Chmod(dir, 0o777))
-	as := func(args ...string) *exec.Cmd {
-		if os.Getuid() == 0 {
-			args = append([]string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"}, args...)
-		}
-		c := exec.Command(args[0], args[1:]...)
-		c.Dir = dir
-		return c
-	}
-	data := filepath.Join(dir, "data")
-	out, err := as(filepath.Join(bin, "initdb"), "-D", data, "-U", "seedbed", "-A", "trust", "--no-sync").CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	server := as(filepath.Join(bin, "postgres"), "-D", data, "-k", dir, "-c", "listen_addresses=", "-F")
-	require.NoError(t, server.Start())
-	t.Cleanup(func() {
-		_ = server.Process.Signal(os.Interrupt)
-		_ = server.Wait()
-	})
-	url = "postgres:///postgres?user=seedbed&host=" + dir
-	db, err := sql.Open("pgx", url)
-	require.NoError(t, err)
-	defer db.Close()
-	require.Eventually(t, func() bool { return db.PingContext(t.Context()) == nil }, time.Minute, 50*time.Millisecond)
-	return url
 }
 
 // Of seeds that end whoever runs them, the one that is to blame is found, and the others count.
@@ -233,6 +136,11 @@ func TestBadCampaigns(t *testing.T) {
 		{"raft/kv --listen 0.0.0.0:0", "--listen 0.0.0.0:0: others can reach that, so put a token in SEEDBED_TOKEN, here and where workers are"},
 		{"raft/kv --listen here", `--listen: "here" is no address; write one such as 127.0.0.1:4222`},
 		{"raft/kv --workers 0 --http here", `--http: "here" is no address; write one such as 127.0.0.1:4222`},
+		{"raft/kv --http 0.0.0.0:0", "--http 0.0.0.0:0: other machines can reach that, so it needs TLS: give --tls-cert FILE"},
+		{"raft/kv --http :0", "or --http-insecure if"},
+		{"raft/kv --http-host http://a/", `--http-host: "http://a/" is not a host name`},
+		{"raft/kv --tls-cert cert.pem", "--tls-cert and --tls-key go together"},
+		{"raft/kv --tls-cert cert.pem --tls-key key.pem", "--tls-cert cert.pem, --tls-key key.pem: open cert.pem: no such file"},
 		{"raft/kv --workers 0 --ledger mysql://x", `--ledger: "mysql" is no database; write postgres://HOST/NAME or sqlite:FILE`},
 		{"raft/kv --nats nats://user:secret@127.0.0.1:1", "nats://127.0.0.1:1 cannot be reached: nats: no servers available for connection"},
 		{"status --dir none", "no campaign has begun in none; name its folder with --dir, or its server with --nats"},

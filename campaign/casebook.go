@@ -2,13 +2,11 @@ package campaign
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
+	"maps"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,24 +14,53 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 )
 
-// casebook is the ledger as this campaign writes it. What is new is looked into: its plan is made smaller, recorded and told as a story.
-// That is done by the commands that people would type, in processes of their own, one after the other.
+// casebook is the ledger as this campaign writes it. Other campaigns may write it at the same time, so every change is
+// made by updateEntry, and depends only on the stored entry and on what this campaign has seen.
 type casebook struct {
 	ledger
 	campaign string
 	say      io.Writer
 	tell     func(ctx context.Context, e *Entry) error // of what is new; nil: nobody wants to know
+	// find returns a scenario, or nil if this campaign cannot run it. Only work calls it.
+	find      func(name string) *harness.Scenario
+	reproduce func(ctx context.Context, e *Entry, plan []byte) (*reproduction, error)
 
-	mutex   sync.Mutex
-	all     map[string]*Entry
-	unsaved map[string]bool // ids
-	cases   chan string     // ids of entries that nobody has looked into yet
-	open    sync.WaitGroup  // for them
+	mutex       sync.Mutex
+	all         map[string]*Entry      // as last read or written
+	unsaved     map[string]observation // by id
+	unannounced map[string]bool        // ids of entries that are new or back, until their plan is there
+	retried     map[string]bool        // ids of entries that were seen but did not reproduce at the first attempt
+	queued      []string               // ids of entries to investigate
+	wake        chan struct{}          // there are more of them
 }
 
-func (b *casebook) add(id string) {
-	b.open.Add(1)
-	b.cases <- id
+// observation is what this campaign has seen of one finding so far.
+type observation struct {
+	scenario *harness.Scenario
+	finding  harness.Finding
+	last     uint64 // seed; 0 if the campaign was resumed and has not seen it since
+}
+
+// versionOf identifies all code that a scenario runs. A finding's plan is run again whenever it changes.
+func versionOf(s *harness.Scenario) string {
+	if s.Digest == "" {
+		return thisBuild()
+	}
+	return thisBuild() + ", program " + s.Digest
+}
+
+// finderFor returns a casebook's find. Another campaign's relative path may mean a different file in this directory, so
+// such a scenario is left to the campaigns that run it.
+func finderFor(registry *harness.Registry, running []*harness.Scenario) func(name string) *harness.Scenario {
+	return func(name string) *harness.Scenario {
+		file, _, _ := strings.Cut(name, "@")
+		isRunning := func(s *harness.Scenario) bool { return s.Name == file || strings.HasPrefix(s.Name, file+"@") }
+		if harness.IsFile(file) && !filepath.IsAbs(file) && !slices.ContainsFunc(running, isRunning) {
+			return nil
+		}
+		s, _ := registry.Find(name) // it may be a scenario of another binary that shares the ledger
+		return s
+	}
 }
 
 func openCasebook(ctx context.Context, l ledger, campaign string, say io.Writer) (*casebook, error) {
@@ -41,19 +68,60 @@ func openCasebook(ctx context.Context, l ledger, campaign string, say io.Writer)
 	if err != nil {
 		return nil, err
 	}
-	b := &casebook{ledger: l, campaign: campaign, say: say, all: map[string]*Entry{}, unsaved: map[string]bool{}, cases: make(chan string, 10_000)}
+	b := &casebook{
+		ledger: l, campaign: campaign, say: say, reproduce: reproduce, wake: make(chan struct{}, 1),
+		all: map[string]*Entry{}, unsaved: map[string]observation{}, unannounced: map[string]bool{},
+		retried: map[string]bool{},
+	}
 	for _, e := range list {
-		b.all[e.ID] = e
-		if e.State == New {
-			if _, ours := e.Sightings[campaign]; !ours {
-				e.State = Known
-			}
+		b.all[e.ID], b.unannounced[e.ID] = e, e.About == ""
+		b.enqueue(e.ID)
+		if _, ours := e.Sightings[campaign]; ours || e.State != New {
+			continue
 		}
-		if e.About == "" || e.Checked != thisBuild() {
-			b.add(e.ID)
+		if _, err := b.change(ctx, e.ID, (*Entry).becomeKnown); err != nil {
+			return nil, err
 		}
 	}
 	return b, nil
+}
+
+func (e *Entry) becomeKnown() {
+	if e.State == New {
+		e.State = Known
+	}
+}
+
+// update is updateEntry that keeps all current. The caller holds the mutex, as for change and enqueue.
+func (b *casebook) update(ctx context.Context, id string, change func(e *Entry) *Entry) (*Entry, error) {
+	e, err := updateEntry(ctx, b.ledger, id, change)
+	if err != nil {
+		return nil, err
+	}
+	if b.all[id] = e; e == nil {
+		delete(b.all, id)
+	}
+	return e, nil
+}
+
+// change edits an entry unless it is gone, in which case it returns nil.
+func (b *casebook) change(ctx context.Context, id string, edit func(e *Entry)) (*Entry, error) {
+	return b.update(ctx, id, func(e *Entry) *Entry {
+		if e != nil {
+			edit(e)
+		}
+		return e
+	})
+}
+
+func (b *casebook) enqueue(id string) {
+	if !slices.Contains(b.queued, id) {
+		b.queued = append(b.queued, id)
+	}
+	select {
+	case b.wake <- struct{}{}:
+	default:
+	}
 }
 
 // saw takes note of what the campaign has found of a scenario so far; latest is the last seed with each signature.
@@ -62,32 +130,9 @@ func (b *casebook) saw(t *harness.Tally, latest map[string]uint64) {
 	defer b.mutex.Unlock()
 	for _, f := range t.Findings {
 		id := entryID(t.Scenario.Name, f.Signature)
-		e, now := b.all[id], time.Now().UTC()
-		if f.Expected || e != nil && e.Sightings[b.campaign].Runs == f.Runs {
-			continue
+		if e := b.all[id]; !f.Expected && (e == nil || e.Sightings[b.campaign].Runs != f.Runs) {
+			b.unsaved[id] = observation{t.Scenario, f, latest[f.Signature]}
 		}
-		if e == nil {
-			e = &Entry{
-				ID: id, Scenario: t.Scenario.Name, Signature: f.Signature, State: New, Found: now,
-				First: f.Seeds[0], Last: f.Seeds[0], Since: thisBuild(), Checked: thisBuild(), Sightings: map[string]Sighting{},
-			}
-			b.all[id] = e
-			b.add(id)
-		}
-		if e.State == Fixed {
-			e.State = Back
-			b.add(id)
-		}
-		e.Sightings[b.campaign] = Sighting{f.Runs}
-		e.Runs = 0
-		for _, s := range e.Sightings {
-			e.Runs += s.Runs
-		}
-		e.First, e.Seen, e.Build = min(e.First, f.Seeds[0]), now, thisBuild()
-		if last, ok := latest[f.Signature]; ok {
-			e.Last = last
-		}
-		b.unsaved[id] = true
 	}
 }
 
@@ -95,13 +140,49 @@ func (b *casebook) saw(t *harness.Tally, latest map[string]uint64) {
 func (b *casebook) save(ctx context.Context) error {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
-	for id := range b.unsaved {
-		if err := b.put(ctx, b.all[id]); err != nil {
+	for _, id := range slices.Sorted(maps.Keys(b.unsaved)) {
+		first := b.all[id] == nil || b.all[id].Sightings[b.campaign].Runs == 0
+		_, err := b.update(ctx, id, func(e *Entry) *Entry {
+			e, news := b.unsaved[id].addTo(e, b.campaign)
+			// A write whose reply is lost has still happened, so news is noted before it and never taken back. Two
+			// campaigns that find the same thing in the same instant may therefore both announce it.
+			b.unannounced[id] = b.unannounced[id] || news
+			return e
+		})
+		if err != nil {
 			return err
+		}
+		if first && b.unannounced[id] {
+			b.enqueue(id)
 		}
 		delete(b.unsaved, id)
 	}
 	return nil
+}
+
+// addTo counts an observation in an entry, which may be nil. news reports whether the finding is new or back.
+func (o observation) addTo(e *Entry, campaign string) (_ *Entry, news bool) {
+	now, version, first := time.Now().UTC(), versionOf(o.scenario), o.finding.Seeds[0]
+	if e == nil {
+		news = true
+		e = &Entry{
+			ID: entryID(o.scenario.Name, o.finding.Signature), Scenario: o.scenario.Name, Signature: o.finding.Signature,
+			State: New, Found: now, First: first, Since: version, Checked: version,
+		}
+	}
+	_, seenBefore := e.Sightings[campaign]
+	// A campaign that still runs the code from before the fix says nothing about the fix.
+	if e.State == Fixed && !seenBefore {
+		e.State, news = Back, true
+	}
+	if o.last != 0 {
+		e.Last = o.last
+	} else if !seenBefore {
+		e.Last = first
+	}
+	e.First, e.Seen, e.Build = min(e.First, first), now, version
+	e.count(campaign, Sighting{o.finding.Runs})
+	return e, news
 }
 
 // list are copies of all entries.
@@ -115,130 +196,54 @@ func (b *casebook) list() (list []*Entry) {
 	return list
 }
 
-// work looks into one finding after the other, until ctx ends.
-func (b *casebook) work(ctx context.Context) {
-	for {
+// refresh reads what other campaigns have written.
+func (b *casebook) refresh(ctx context.Context) {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	if list, err := b.entries(ctx); err == nil { // or else the next time
+		clear(b.all)
+		for _, e := range list {
+			b.all[e.ID] = e
+		}
+	}
+}
+
+// work investigates one finding after the other, until ctx ends, or until none is left and drain is closed.
+func (b *casebook) work(ctx context.Context, drain <-chan struct{}) {
+	const refreshEvery = 30 * time.Second
+	for draining := false; ctx.Err() == nil; {
+		if e := b.dequeue(); e != nil {
+			if err := b.investigate(ctx, e); err != nil && ctx.Err() == nil {
+				fmt.Fprintf(b.say, "%s: %s: %v\n", e.Scenario, e.Signature, err)
+			}
+			continue
+		}
+		if draining {
+			b.refresh(ctx)
+			return
+		}
 		select {
 		case <-ctx.Done():
-			return
-		case id := <-b.cases:
-			b.mutex.Lock()
-			e := b.all[id].copy()
-			b.mutex.Unlock()
-			err := b.investigate(ctx, e)
-			if err != nil && ctx.Err() == nil {
-				fmt.Fprintf(b.say, "%s: %s could not be looked into: %v\n", e.Scenario, e.Signature, err)
-			}
-			b.open.Done()
+		case <-b.wake:
+		case <-drain:
+			draining = true
+		case <-time.After(refreshEvery):
+			b.refresh(ctx)
 		}
 	}
 }
 
-// finish waits until all is looked into, or ctx ends.
-func (b *casebook) finish(ctx context.Context) {
-	done := make(chan struct{})
-	go func() {
-		b.open.Wait()
-		close(done)
-	}()
-	select {
-	case <-ctx.Done():
-	case <-done:
-	}
-}
-
-// investigate runs the plan of an entry again. If there is none, or it does not fail as the latest seeds do, a new one is made of the last seed.
-func (b *casebook) investigate(ctx context.Context, e *Entry) error {
-	dir, err := os.MkdirTemp("", "seedbed")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	plan, err := b.file(ctx, e.ID, planFile)
-	if err != nil {
-		return err
-	}
-	fails, about := false, ""
-	if plan != nil {
-		if err := os.WriteFile(filepath.Join(dir, planFile), plan, 0o666); err != nil {
-			return err
-		}
-		if fails, about, err = b.repeat(ctx, dir); err != nil {
-			return err
-		}
-	}
-	if !fails && (plan == nil || e.State == Back) {
-		code, text := b.command(ctx, dir, "shrink", e.Scenario, "--seed", strconv.FormatUint(e.Last, 10), "--out", planFile, "--workers", "1")
-		if code != 0 {
-			return errors.New(firstLine(text))
-		}
-		if fails, about, err = b.repeat(ctx, dir); err != nil {
-			return err
-		}
-	}
-	if fails { // of one that is fixed the last failure stays
-		_, story := b.command(ctx, dir, "explain", "--plan", planFile)
-		if err := os.WriteFile(filepath.Join(dir, storyFile), []byte(story), 0o666); err != nil {
-			return err
-		}
-		for _, name := range []string{planFile, storyFile, traceFile, pageFile} {
-			data, err := os.ReadFile(filepath.Join(dir, name))
-			if err == nil {
-				err = b.putFile(ctx, e.ID, name, data)
-			}
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return b.settle(ctx, e.ID, fails, about)
-}
-
-// repeat runs the plan in a folder, and records it there.
-func (b *casebook) repeat(ctx context.Context, dir string) (fails bool, about string, err error) {
-	code, text := b.command(ctx, dir, "run", "--plan", planFile, "--trace", traceFile, "--report", pageFile)
-	if code == 2 {
-		return false, "", errors.New(firstLine(text))
-	}
-	return code != 0, firstLine(text), ctx.Err()
-}
-
-func firstLine(text string) string {
-	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return line
-}
-
-// settle takes down what came of the plan with this build.
-func (b *casebook) settle(ctx context.Context, id string, fails bool, about string) error {
+// dequeue returns a copy of the next entry to investigate, or nil.
+func (b *casebook) dequeue() *Entry {
 	b.mutex.Lock()
-	e := b.all[id]
-	e.Checked = thisBuild()
-	switch {
-	case fails:
-		e.About = about
-	case e.State == Known:
-		e.State = Fixed
+	defer b.mutex.Unlock()
+	for len(b.queued) > 0 {
+		e := b.all[b.queued[0]]
+		if b.queued = b.queued[1:]; e != nil {
+			return e.copy()
+		}
 	}
-	now := e.copy()
-	err := b.put(ctx, e)
-	b.mutex.Unlock()
-	if err == nil && b.tell != nil && (now.State == New || now.State == Back) {
-		err = b.tell(ctx, now)
-	}
-	return err
-}
-
-// command runs this program, and returns its exit code and what it prints.
-func (b *casebook) command(ctx context.Context, dir string, args ...string) (code int, text string) {
-	me, err := os.Executable()
-	if err != nil {
-		return 2, err.Error()
-	}
-	c := exec.CommandContext(ctx, me, args...)
-	c.Dir = dir
-	out, err := c.CombinedOutput()
-	if c.ProcessState == nil {
-		return 2, err.Error()
-	}
-	return c.ProcessState.ExitCode(), string(out)
+	return nil
 }

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -84,6 +85,10 @@ func (c *coordinator) over() bool {
 
 // run goes on until all is done, or ctx ends. Then what was handed out last is waited for, a little.
 func (c *coordinator) run(ctx context.Context, show func(*Status)) error {
+	// The last coordinator may have stored results and ended before the ledger had them.
+	if err := c.keep(ctx); isPermanent(err) {
+		return err
+	}
 	published := time.Time{}
 	for !c.over() && ctx.Err() == nil {
 		if err := c.merge(ctx); err != nil {
@@ -113,25 +118,35 @@ func (c *coordinator) merge(ctx context.Context) error {
 	batch, err := c.answers.Fetch(500, jetstream.FetchMaxWait(lookEvery))
 	if err != nil {
 		pause(ctx, lookEvery)
-		return nil // the server is away, as the connection has said
+		return c.closed() // or else the server is away, as the connection has said
 	}
 	var taken []jetstream.Msg
+	var failed error
 	for m := range batch.Messages() {
 		var a answer
-		if err := read(m, &a); err == nil && a.Job.Campaign == c.id {
+		switch err := c.read(ctx, m, &a); {
+		case err != nil && !isPermanent(err):
+			continue // it is delivered again
+		case err != nil || a.Job.Campaign != c.id:
+		case a.Error != "":
+			ran := seeds.Range{First: a.Job.First, Last: a.Job.Last}
+			failed = cmp.Or(failed, fmt.Errorf("%s, seeds %s: %s", a.Job.Scenario, ran, a.Error))
+		default:
 			if err := c.take(&a); err != nil {
 				return err
 			}
 		}
 		taken = append(taken, m)
 	}
-	if err := c.keep(ctx); err != nil {
+	if err := c.keep(ctx); isPermanent(err) {
+		return err
+	} else if err != nil {
 		return nil // it is over; whoever goes on with the campaign gets the answers again
 	}
 	for _, m := range taken {
-		_ = m.Ack()
+		c.acknowledge(ctx, m)
 	}
-	return nil
+	return failed
 }
 
 // take counts an answer. One that counts already changes nothing.
@@ -222,7 +237,9 @@ func (c *coordinator) handOut(ctx context.Context) error {
 		}
 		g := c.goals[i]
 		j := g.next(c.id, at)
-		if err := c.put(ctx, "jobs", j); err != nil {
+		if err := c.put(ctx, "jobs", &j, j); isPermanent(err) {
+			return err
+		} else if err != nil {
 			return nil
 		}
 		g.out = append(g.out, j)
@@ -242,7 +259,10 @@ func (g *goal) next(campaign string, workers int) job {
 	if len(g.suspects) > 0 {
 		r, g.suspects = g.suspects[0], g.suspects[1:]
 	}
-	return job{Campaign: campaign, Scenario: g.scenario.Name, First: r.First, Last: r.Last, Build: thisBuild(), Seed: g.wanted[0].First, Hash: g.hash}
+	return job{
+		Campaign: campaign, Scenario: g.scenario.Name, First: r.First, Last: r.Last,
+		Build: thisBuild(), Digest: g.scenario.Digest, Seed: g.wanted[0].First, Hash: g.hash,
+	}
 }
 
 // recover takes jobs back that are gone with no answer: nobody has them, and no answer waits. A server that lost its disk does that.

@@ -25,7 +25,7 @@ const serverFolder = "SEEDBED_TEST_SERVER" // in which the test is a server, and
 
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(serverFolder); dir != "" {
-		if _, err := startServer(dir, "", &address{}, os.Stderr); err != nil {
+		if _, err := startServer(dir, "", nil, &address{}, os.Stderr); err != nil {
 			panic(err)
 		}
 		select {}

@@ -1,12 +1,18 @@
 package campaign
 
 import (
+	"crypto/tls"
 	_ "embed" // the page
 	"encoding/json"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -22,18 +28,83 @@ type window struct {
 	ledger ledger
 }
 
-// open serves the page at an address, and returns where that is.
-func (w *window) open(listen string) (url string, shut func(), err error) {
-	if _, err := isLoopback(listen); err != nil {
-		return "", nil, fmt.Errorf("--http: %w", err)
+// pageOptions say where and to whom the page is served.
+type pageOptions struct {
+	listen      string
+	hosts       []string
+	insecure    bool
+	certificate *tls.Certificate // nil for plain HTTP
+}
+
+// check refuses a page that would leave this machine unencrypted without the user's consent.
+func (o *pageOptions) check() error {
+	loopback, err := isLoopback(o.listen)
+	if err != nil {
+		return fmt.Errorf("--http: %w", err)
 	}
-	l, err := net.Listen("tcp", listen)
+	if !loopback && o.certificate == nil && !o.insecure {
+		return fmt.Errorf("--http %s: other machines can reach that, so it needs TLS: "+
+			"give --tls-cert FILE and --tls-key FILE, or --http-insecure if a proxy or a private network protects it", o.listen)
+	}
+	for _, host := range o.hosts {
+		if host == "" || strings.ContainsAny(host, "/* ") {
+			return fmt.Errorf("--http-host: %q is not a host name; write one such as seedbed.example.com", host)
+		}
+	}
+	return nil
+}
+
+// open serves the page, and returns where that is.
+func (w *window) open(o pageOptions) (location string, shut func(), err error) {
+	l, err := net.Listen("tcp", o.listen)
 	if err != nil {
 		return "", nil, fmt.Errorf("--http: %w", err)
 	}
-	s := &http.Server{Handler: w.routes(), ReadHeaderTimeout: 10 * time.Second}
+	location = "http://" + l.Addr().String()
+	if o.certificate != nil {
+		location = "https://" + l.Addr().String()
+		l = tls.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{*o.certificate}})
+	}
+	s := &http.Server{Handler: o.guard(w.routes()), ReadHeaderTimeout: 10 * time.Second, ErrorLog: log.New(io.Discard, "", 0)}
 	go func() { _ = s.Serve(l) }()
-	return "http://" + l.Addr().String(), func() { _ = s.Close() }, nil
+	return location, func() { _ = s.Close() }, nil
+}
+
+// guard refuses requests for foreign hosts. Otherwise any web site could point its own name at this address (DNS
+// rebinding), and read the findings through the browser of a visitor.
+func (o *pageOptions) guard(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		out.Header().Set("X-Content-Type-Options", "nosniff")
+		out.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
+		if !o.answers(hostName(r.Host)) {
+			http.Error(out, "this host name is not allowed; the campaign's --http-host adds one", http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(out, r)
+	})
+}
+
+// answers reports whether the page is served under a name. Ports do not count, as tunnels and proxies change them.
+func (o *pageOptions) answers(host string) bool {
+	names := append([]string{"localhost", o.listen}, o.hosts...)
+	loopback, _ := isLoopback(o.listen)
+	if own, err := os.Hostname(); err == nil && !loopback {
+		names = append(names, own)
+	}
+	switch ip := net.ParseIP(host); {
+	case host == "":
+		return false
+	case ip != nil && (ip.IsLoopback() || !loopback): // an address cannot be rebound, and NAT hides which ones lead here
+		return true
+	case o.certificate != nil && o.certificate.Leaf != nil && o.certificate.Leaf.VerifyHostname(host) == nil:
+		return true
+	}
+	return slices.ContainsFunc(names, func(name string) bool { return hostName(name) == host })
+}
+
+// hostName is the canonical form of a host that may have a port.
+func hostName(hostPort string) string {
+	return strings.ToLower(strings.TrimSuffix((&url.URL{Host: hostPort}).Hostname(), "."))
 }
 
 func (w *window) routes() http.Handler {

@@ -5,88 +5,127 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
-	"strings"
+	"slices"
 	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 )
 
 // questions are what the command campaign answers instead of sweeping.
-var questions = map[string]func(o *options, ctx context.Context, q *queue, rest []string, stdout io.Writer) error{
-	"status": func(_ *options, ctx context.Context, q *queue, _ []string, stdout io.Writer) error {
-		s, err := q.readStatus(ctx)
-		if err != nil {
-			return err
-		}
-		return s.write(stdout)
-	},
-	"findings": func(o *options, ctx context.Context, q *queue, _ []string, stdout io.Writer) error {
-		l, err := openLedger(ctx, o.ledger, q.js)
-		if err != nil {
-			return err
-		}
-		defer l.close()
-		list, err := l.entries(ctx)
-		if err != nil {
-			return err
-		}
-		if len(list) == 0 {
-			fmt.Fprintln(stdout, "nothing was found yet")
-		}
-		return writeEntries(stdout, list)
-	},
-	"issue": func(o *options, ctx context.Context, q *queue, rest []string, stdout io.Writer) error {
-		if len(rest) != 1 {
-			return errors.New("issue takes the id of one finding, as campaign findings has it")
-		}
-		l, err := openLedger(ctx, o.ledger, q.js)
-		if err != nil {
-			return err
-		}
-		defer l.close()
-		list, err := l.entries(ctx)
-		if err != nil {
-			return err
-		}
-		for _, e := range list {
-			if e.ID != rest[0] {
-				continue
-			}
-			n, err := newNotifier(l, "", o.template)
-			if err != nil {
-				return err
-			}
-			notice, err := n.notice(ctx, e)
-			if err != nil {
-				return err
-			}
-			_, err = fmt.Fprintf(stdout, "%s\n\n%s", notice.Title, notice.Text)
-			return err
-		}
-		return fmt.Errorf("there is no finding %q; campaign findings lists them", rest[0])
-	},
-}
+var questions = []string{"status", "findings", "issue"}
 
-// ask answers a question. A campaign that runs here is asked where it is; else what it has left is looked into.
+// ask answers a question.
 func (o *options) ask(names []string, stdout, stderr io.Writer) (code int, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if o.url == "" {
-		text, err := os.ReadFile(filepath.Join(o.dir, "address"))
-		if err != nil {
-			return 2, fmt.Errorf("no campaign has begun in %s; name its folder with --dir, or its server with --nats", o.dir)
-		}
-		if address := strings.TrimSpace(string(text)); busy(address, o.token) {
-			o.url = "nats://" + address
-		}
+	switch {
+	case names[0] == "status":
+		err = o.printStatus(ctx, stdout, stderr)
+	case names[0] == "findings":
+		err = o.readLedger(ctx, stderr, func(_ ledger, list []*Entry) error {
+			if len(list) == 0 {
+				fmt.Fprintln(stdout, "nothing was found yet")
+			}
+			return writeEntries(stdout, list)
+		})
+	case len(names) != 2:
+		err = errors.New("issue takes the id of one finding, as campaign findings has it")
+	default:
+		err = o.readLedger(ctx, stderr, func(l ledger, list []*Entry) error {
+			return o.printIssue(ctx, l, list, names[1], stdout)
+		})
 	}
-	q, leave, err := o.enter(ctx, stderr)
 	if err != nil {
 		return 2, err
 	}
-	defer leave()
-	if err := questions[names[0]](o, ctx, q, names[1:], stdout); err != nil {
-		return 2, err
-	}
 	return 0, nil
+}
+
+func (o *options) printStatus(ctx context.Context, stdout, stderr io.Writer) error {
+	conn, leave, err := o.visit(stderr)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	q, err := openQueue(ctx, conn, o.name, stderr)
+	if err != nil {
+		return err
+	}
+	s, err := q.readStatus(ctx)
+	if err != nil {
+		return err
+	}
+	return s.write(stdout)
+}
+
+func (o *options) printIssue(ctx context.Context, l ledger, list []*Entry, id string, stdout io.Writer) error {
+	i := slices.IndexFunc(list, func(e *Entry) bool { return e.ID == id })
+	if i < 0 {
+		i = slices.IndexFunc(list, func(e *Entry) bool { return slices.Contains(e.Aliases, id) })
+	}
+	if i < 0 {
+		return fmt.Errorf("there is no finding %q; campaign findings lists them", id)
+	}
+	n, err := newNotifier(l, "", o.template)
+	if err != nil {
+		return err
+	}
+	notice, err := n.notice(ctx, list[i])
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(stdout, "%s\n\n%s", notice.Title, notice.Text)
+	return err
+}
+
+// readLedger passes the ledger and its entries to use. A database needs neither a server nor a directory.
+func (o *options) readLedger(ctx context.Context, stderr io.Writer, use func(l ledger, list []*Entry) error) (err error) {
+	var l ledger
+	if o.ledger != "" {
+		l, err = readSQL(ctx, o.ledger)
+	} else {
+		conn, leave, failed := o.visit(stderr)
+		if failed != nil {
+			return failed
+		}
+		defer leave()
+		var js jetstream.JetStream
+		if js, err = jetstream.New(conn); err == nil {
+			l, err = openLedger(ctx, "", js)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	defer l.close()
+	list, err := l.entries(ctx)
+	if err != nil {
+		return err
+	}
+	if len(list) == 0 && o.ledger == "" {
+		fmt.Fprintln(stderr, "this is the server's ledger; if the campaign was given --ledger, give it here too")
+	}
+	return use(l, list)
+}
+
+// visit connects to the campaign's server. If the campaign of the directory has ended, it starts one on what is left.
+func (o *options) visit(stderr io.Writer) (conn *nats.Conn, leave func(), err error) {
+	if o.url != "" {
+		return o.connectTo(nil, stderr)
+	}
+	last := lastAddress(o.dir)
+	if last == "" {
+		return nil, nil, fmt.Errorf("no campaign has begun in %s; name its folder with --dir, or its server with --nats; "+
+			"findings and issue also take a database, with --ledger", o.dir)
+	}
+	if running := findOwnServer(last, o.token); running != nil {
+		o.address = *running
+		return o.connectTo(nil, stderr)
+	}
+	own, err := reopenServer(o.dir, &o.address, stderr)
+	if err != nil {
+		return nil, nil, err
+	}
+	return o.connectTo(own, io.Discard)
 }

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,9 +21,10 @@ type job struct {
 	First    uint64 `json:"first,string"`
 	Last     uint64 `json:"last,string"`
 	// Whoever is of this build, and runs the same code, gets this hash for this seed.
-	Build string `json:"build"`
-	Seed  uint64 `json:"seed,string"`
-	Hash  uint64 `json:"hash,string"`
+	Build  string `json:"build"`
+	Digest string `json:"digest,omitempty"`
+	Seed   uint64 `json:"seed,string"`
+	Hash   uint64 `json:"hash,string"`
 }
 
 // answer is what came of a job.
@@ -30,6 +32,7 @@ type answer struct {
 	Job     job             `json:"job"`
 	Worker  string          `json:"worker"`
 	Results json.RawMessage `json:"results,omitempty"` // absent if no worker lived through the job
+	Error   string          `json:"error,omitempty"`   // why the job has no results and the campaign cannot go on
 }
 
 const (
@@ -45,6 +48,7 @@ type queue struct {
 	jobs    jetstream.Consumer // shared by all workers
 	answers jetstream.Consumer // of the coordinator
 	kept    jetstream.KeyValue // what the coordinator knows; see its keys
+	large   *objects           // messages above the server's size limit; nil until there is one
 }
 
 // openQueue makes what is not there yet. Names of campaigns are letters, digits, - and _.
@@ -59,13 +63,10 @@ func openQueue(ctx context.Context, c *nats.Conn, campaign string, say io.Writer
 		q.answers, err = q.consumer(ctx, "answers", jetstream.ConsumerConfig{AckWait: patience, MaxAckPending: -1})
 	}
 	if err == nil {
-		q.kept, err = js.CreateOrUpdateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: q.prefix})
+		q.kept, err = openKeyValue(ctx, js, q.prefix)
 	}
-	switch {
-	case errors.Is(err, jetstream.ErrJetStreamNotEnabled) || errors.Is(err, nats.ErrNoResponders):
-		return nil, errors.New("that NATS server has no JetStream; start it with nats-server -js")
-	case err != nil:
-		return nil, fmt.Errorf("JetStream: %w", err)
+	if err != nil {
+		return nil, explainJetStream(err)
 	}
 	return q, nil
 }
@@ -86,30 +87,54 @@ func (q *queue) offBy(now time.Time) string {
 
 // consumer makes a stream whose messages are gone once somebody has dealt with them, and what hands them out.
 func (q *queue) consumer(ctx context.Context, name string, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
-	stream, err := q.js.CreateOrUpdateStream(ctx, jetstream.StreamConfig{
+	stream, err := openStream(ctx, q.js, jetstream.StreamConfig{
 		Name: q.prefix + "-" + name, Subjects: []string{q.prefix + "." + name}, Retention: jetstream.WorkQueuePolicy,
+		Discard: jetstream.DiscardNew, // a full stream makes senders wait, instead of dropping what it holds
 	})
 	if err != nil {
 		return nil, err
+	}
+	if consumer, err := stream.Consumer(ctx, name); !errors.Is(err, jetstream.ErrConsumerNotFound) {
+		return consumer, err
 	}
 	c.Durable, c.AckPolicy = name, jetstream.AckExplicitPolicy
 	return stream.CreateOrUpdateConsumer(ctx, c)
 }
 
-// put stores a message. While the server is away, or its disk is full, it tries again, and says so once.
-func (q *queue) put(ctx context.Context, name string, message any) error {
+// put stores a message about a job. While the server is away, or its disk is full, it tries again, and says so once.
+func (q *queue) put(ctx context.Context, name string, about *job, message any) error {
 	data, err := json.Marshal(message)
 	if err != nil {
 		return err
 	}
 	data = packer.EncodeAll(data, nil)
-	return q.insist(ctx, "store results", func(ctx context.Context) error {
-		_, err := q.js.Publish(ctx, q.prefix+"."+name, data)
-		return err
+	// A job that is run again replaces its object, so that a worker that dies halfway leaves none behind.
+	object := fmt.Sprintf("%s/%s/%s", name, about.Campaign, entryID(about.Scenario, fmt.Sprint(about.First, about.Last)))
+	return q.insist(ctx, "store "+name, func(ctx context.Context) error {
+		return q.sendOrSpill(ctx, object, data, func(data []byte) error {
+			_, err := q.js.Publish(ctx, q.prefix+"."+name, data)
+			return err
+		})
 	})
 }
 
-// insist does something until it works.
+// permanent marks an error that no retry will cure.
+type permanent struct{ error }
+
+func (p permanent) Unwrap() error { return p.error }
+
+func isPermanent(err error) bool { return errors.As(err, new(permanent)) }
+
+// closed returns an error if the client has given up on the server, as it does when its credentials are revoked.
+func (q *queue) closed() error {
+	if conn := q.js.Conn(); conn.IsClosed() {
+		cause := cmp.Or(conn.LastError(), nats.ErrConnectionClosed)
+		return permanent{fmt.Errorf("the NATS server has closed the connection: %w", cause)}
+	}
+	return nil
+}
+
+// insist does something until it works, or fails permanently.
 func (q *queue) insist(ctx context.Context, what string, do func(ctx context.Context) error) error {
 	for said, wait := false, 100*time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
 		once, cancel := context.WithTimeout(ctx, 10*time.Second)
@@ -120,6 +145,12 @@ func (q *queue) insist(ctx context.Context, what string, do func(ctx context.Con
 				fmt.Fprintf(q.say, "the server can %s again\n", what)
 			}
 			return err
+		}
+		if !isPermanent(err) {
+			err = cmp.Or(q.closed(), err)
+		}
+		if isPermanent(err) {
+			return fmt.Errorf("cannot %s: %w", what, err)
 		}
 		if !said && q.js.Conn().IsConnected() { // else that is said already
 			fmt.Fprintf(q.say, "the server cannot %s, and is asked again until it can: %v\n", what, err)
@@ -132,13 +163,22 @@ func (q *queue) insist(ctx context.Context, what string, do func(ctx context.Con
 	}
 }
 
-// read unpacks a message.
-func read(m jetstream.Msg, into any) error {
-	data, err := unpacker.DecodeAll(m.Data(), nil)
+// read unpacks a message. The error is permanent if the message is of no use to anybody.
+func (q *queue) read(ctx context.Context, m jetstream.Msg, into any) error {
+	data, err := q.resolve(ctx, m.Data())
+	if errors.Is(err, jetstream.ErrObjectNotFound) { // it was acknowledged under another copy of this message
+		return permanent{err}
+	}
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(data, into)
+	if data, err = unpacker.DecodeAll(data, nil); err == nil {
+		err = json.Unmarshal(data, into)
+	}
+	if err != nil {
+		return permanent{err}
+	}
+	return nil
 }
 
 var (

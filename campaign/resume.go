@@ -28,6 +28,7 @@ type plan struct {
 	Build     string      `json:"build"`
 	Scenarios [][2]string `json:"scenarios"` // names, and their seeds
 	Hashes    []uint64    `json:"hashes"`
+	Digests   []string    `json:"digests"` // an edit of a program need not change the run of its first seed
 }
 
 func (c *coordinator) plan() plan {
@@ -35,6 +36,7 @@ func (c *coordinator) plan() plan {
 	for _, g := range c.goals {
 		p.Scenarios = append(p.Scenarios, [2]string{g.scenario.Name, g.wanted.String()})
 		p.Hashes = append(p.Hashes, g.hash)
+		p.Digests = append(p.Digests, g.scenario.Digest)
 	}
 	return p
 }
@@ -45,13 +47,13 @@ func (c *coordinator) resume(ctx context.Context) error {
 		return err
 	}
 	now := c.plan()
-	entry, err := c.kept.Get(ctx, "plan")
+	stored, err := c.getState(ctx, "plan")
 	if err != nil && !errors.Is(err, jetstream.ErrKeyNotFound) {
 		return err
 	}
 	if err == nil {
 		var before plan
-		if json.Unmarshal(entry.Value(), &before) == nil {
+		if json.Unmarshal(stored, &before) == nil {
 			now.ID = before.ID
 			if same(before, now) {
 				c.id = before.ID
@@ -70,8 +72,7 @@ func (c *coordinator) resume(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err = c.kept.Put(ctx, "plan", data)
-	return err
+	return c.setState(ctx, "plan", data)
 }
 
 func same(a, b plan) bool {
@@ -90,16 +91,17 @@ func (g *goal) key() string {
 func (c *coordinator) restore(ctx context.Context) error {
 	seeds := int64(0)
 	for _, g := range c.goals {
-		entry, err := c.kept.Get(ctx, g.key())
+		stored, err := c.getState(ctx, g.key())
 		if errors.Is(err, jetstream.ErrKeyNotFound) {
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		if err := g.restore(entry.Value()); err != nil {
+		if err := g.restore(stored); err != nil {
 			return err
 		}
+		g.changed = true // the ledger may not have heard of it
 		seeds += g.done.Tally.Seeds
 	}
 	if seeds > 0 {
@@ -149,8 +151,7 @@ func (c *coordinator) keep(ctx context.Context) error {
 		}
 		data = packer.EncodeAll(data, nil)
 		if err := c.insist(ctx, "keep what has come of the campaign", func(ctx context.Context) error {
-			_, err := c.kept.Put(ctx, g.key(), data)
-			return err
+			return c.setState(ctx, g.key(), data)
 		}); err != nil {
 			return err
 		}

@@ -1,6 +1,8 @@
 package campaign
 
 import (
+	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -28,26 +30,56 @@ type ownServer struct {
 	mending sync.WaitGroup
 }
 
-// startServer starts one. Without an address it listens on loopback, and on the port that it had there before, so that workers find it again.
-func startServer(dir, listen string, a *address, say io.Writer) (*ownServer, error) {
-	remembered := filepath.Join(dir, "address")
-	if listen == "" {
-		listen = "127.0.0.1:0"
-		if text, err := os.ReadFile(remembered); err == nil {
-			last := strings.TrimSpace(string(text))
-			if busy(last, a.token) {
-				return nil, fmt.Errorf("a campaign runs in %s already; name another folder with --dir", dir)
-			}
-			if free(last) {
-				listen = last
-			}
-		}
+// addressFile is where a campaign's directory records the address of its server.
+func addressFile(dir string) string { return filepath.Join(dir, "address") }
+
+// lastAddress is where the server of a directory has listened, or empty if there was none.
+func lastAddress(dir string) string {
+	text, _ := os.ReadFile(addressFile(dir))
+	return strings.TrimSpace(string(text))
+}
+
+// startServer starts one for a campaign. Without an address it listens where it did before, so that workers find it
+// again, or else on loopback. certificate may be nil.
+func startServer(dir, listen string, certificate *tls.Certificate, a *address, say io.Writer) (*ownServer, error) {
+	last := lastAddress(dir)
+	if last != "" && findOwnServer(last, a.token) != nil {
+		return nil, fmt.Errorf("a campaign runs in %s already; name another folder with --dir", dir)
 	}
+	if listen == "" && last != "" && free(last) {
+		listen = last
+	}
+	s, err := serve(dir, cmp.Or(listen, anyLoopbackPort), certificate, a, say)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(addressFile(dir), []byte(s.running.Addr().String()+"\n"), 0o666); err != nil {
+		s.stop()
+		return nil, err
+	}
+	return s, nil
+}
+
+// reopenServer starts one to read what a campaign has left. It stays on loopback, wherever the campaign listened, but
+// takes the same port, so that a campaign that starts meanwhile sees that the directory is in use.
+func reopenServer(dir string, a *address, say io.Writer) (*ownServer, error) {
+	_, port, _ := net.SplitHostPort(lastAddress(dir))
+	listen := net.JoinHostPort("127.0.0.1", port)
+	if port == "" || !free(listen) {
+		listen = anyLoopbackPort
+	}
+	return serve(dir, listen, nil, a, say)
+}
+
+const anyLoopbackPort = "127.0.0.1:0"
+
+// serverOptions has TLS on beyond loopback, and wherever there is a certificate.
+func serverOptions(dir, listen, token string, certificate *tls.Certificate) (*server.Options, error) {
 	loopback, err := isLoopback(listen)
 	if err != nil {
 		return nil, fmt.Errorf("--listen: %w", err)
 	}
-	if !loopback && a.token == "" {
+	if !loopback && token == "" {
 		return nil, fmt.Errorf("--listen %s: others can reach that, so put a token in %s, here and where workers are", listen, tokenVariable)
 	}
 	host, port, _ := net.SplitHostPort(listen)
@@ -58,20 +90,38 @@ func startServer(dir, listen string, a *address, say io.Writer) (*ownServer, err
 	if number == 0 {
 		number = server.RANDOM_PORT
 	}
-	s := &ownServer{say: say, failed: make(chan struct{}, 1), end: make(chan struct{}), options: &server.Options{
-		ServerName: serverName, Host: host, Port: number, Authorization: a.token, NoSigs: true,
+	options := &server.Options{
+		ServerName: serverName, Host: host, Port: number, Authorization: token, NoSigs: true,
 		JetStream: true, StoreDir: dir, MaxPayload: 8 << 20,
-	}}
+	}
+	if !loopback || certificate != nil {
+		options.TLSTimeout = 30 // seconds, for many workers that derive the key on one machine
+		options.TLSConfig, err = serverTLS(token, certificate)
+	}
+	return options, err
+}
+
+// serve starts a server, and points a at it.
+func serve(dir, listen string, certificate *tls.Certificate, a *address, say io.Writer) (*ownServer, error) {
+	options, err := serverOptions(dir, listen, a.token, certificate)
+	if err != nil {
+		return nil, err
+	}
+	s := &ownServer{options: options, say: say, failed: make(chan struct{}, 1), end: make(chan struct{})}
 	if err := s.start(); err != nil {
 		return nil, err
 	}
-	s.options.Port = s.running.Addr().(*net.TCPAddr).Port
-	a.url = "nats://" + s.running.Addr().String()
-	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
-		a.url = fmt.Sprintf("nats://127.0.0.1:%d", s.options.Port)
+	bound := *s.running.Addr().(*net.TCPAddr)
+	s.options.Port = bound.Port
+	if bound.IP.IsUnspecified() {
+		bound.IP = net.IPv4(127, 0, 0, 1)
+	}
+	a.url = "nats://" + bound.String()
+	if options.TLSConfig != nil {
+		a.url, a.tokenTLS = "tls://"+bound.String(), true
 	}
 	s.mending.Go(s.mend)
-	return s, os.WriteFile(remembered, []byte(s.running.Addr().String()+"\n"), 0o666)
+	return s, nil
 }
 
 func (s *ownServer) start() error {
@@ -139,6 +189,9 @@ func (s *ownServer) writes() bool {
 // Errorf hears of the server's troubles. Those of its disk are said by mend.
 func (s *ownServer) Errorf(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
+	if strings.Contains(text, "TLS handshake") { // each worker's first one fails, before it verifies by the token
+		return
+	}
 	if !strings.Contains(text, "write error") && !strings.Contains(text, "failed to store") {
 		fmt.Fprintln(s.say, "server:", text)
 		return
@@ -154,14 +207,23 @@ func (s *ownServer) Warnf(string, ...any)              {}
 func (s *ownServer) Debugf(string, ...any)             {}
 func (s *ownServer) Tracef(string, ...any)             {}
 
-// busy reports whether a campaign's own server is at an address.
-func busy(address, token string) bool {
-	c, err := nats.Connect("nats://"+address, nats.Token(token), nats.Timeout(time.Second))
-	if err != nil {
-		return errors.Is(err, nats.ErrAuthorization)
+// findOwnServer returns the address of a campaign's own server that runs at hostPort, or nil. A server that does not
+// take the token is assumed to be one, and connecting to it says what is wrong.
+func findOwnServer(hostPort, token string) *address {
+	a := &address{url: "tls://" + hostPort, token: token, tokenTLS: true}
+	c, err := a.dial(nats.Timeout(5 * time.Second))
+	if errors.Is(err, nats.ErrSecureConnWanted) {
+		a.url, a.tokenTLS = "nats://"+hostPort, false
+		c, err = a.dial(nats.Timeout(time.Second))
 	}
-	defer c.Close()
-	return c.ConnectedServerName() == serverName
+	if err == nil {
+		defer c.Close()
+	}
+	refused := errors.Is(err, nats.ErrAuthorization) || errors.Is(err, errWrongToken)
+	if refused || err == nil && c.ConnectedServerName() == serverName {
+		return a
+	}
+	return nil
 }
 
 // free reports whether an address can be listened on.

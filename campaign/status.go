@@ -118,20 +118,20 @@ func (c *coordinator) publish(ctx context.Context, s *Status) {
 	if err == nil {
 		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 		defer cancel()
-		_, _ = c.kept.Put(ctx, "status", packer.EncodeAll(data, nil)) // the next one will do
+		_ = c.setState(ctx, "status", packer.EncodeAll(data, nil)) // the next one will do
 	}
 }
 
 // readStatus returns what the coordinator has published last.
 func (q *queue) readStatus(ctx context.Context) (*Status, error) {
-	entry, err := q.kept.Get(ctx, "status")
+	stored, err := q.getState(ctx, "status")
 	if errors.Is(err, jetstream.ErrKeyNotFound) {
 		return nil, errors.New("no campaign of that name has begun there")
 	}
 	if err != nil {
 		return nil, err
 	}
-	data, err := unpacker.DecodeAll(entry.Value(), nil)
+	data, err := unpacker.DecodeAll(stored, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -24,11 +24,13 @@ import (
 const workerHelp = `Run seeds for a campaign, wherever it is coordinated. Workers come and go: whatever one has not finished is given to another. All must be of
 the build that the campaign is of.
 
+A campaign's own server is verified by the token in SEEDBED_TOKEN, any other certificate by --ca or the system's roots.
+
 Usage:
   seedbed worker --nats URL [--name CAMPAIGN] [--workers N] [--creds FILE] [--ca FILE]
 
 Examples:
-  seedbed worker --nats nats://10.0.0.7:4222                           on each machine that is to help
+  seedbed worker --nats tls://10.0.0.7:4222                            on each machine that is to help
   seedbed worker --nats tls://nats.example.com:4222 --creds team.creds
 
 Flags:
@@ -42,6 +44,8 @@ func Work(registry *harness.Registry, args []string, stdout, stderr io.Writer) (
 		a.flags(f)
 		f.StringVar(&name, "name", defaultName, "help the `CAMPAIGN` of this name")
 		f.IntVar(&slots, "workers", runtime.GOMAXPROCS(0), "run `N` jobs at once, each in a process of its own")
+		f.BoolVar(&a.tokenTLS, tokenTLSFlag, false, "verify the server by its token, whatever other certificate it has")
+		_ = f.MarkHidden(tokenTLSFlag)
 		f.BoolVar(&attached, "attached", false, "end with the process that has started this one")
 		_ = f.MarkHidden("attached")
 	})
@@ -76,6 +80,7 @@ func Work(registry *harness.Registry, args []string, stdout, stderr io.Writer) (
 		return 2, err
 	}
 	if !attached { // else who has started it says so
+		fmt.Fprint(stderr, a.plaintextWarning(c))
 		fmt.Fprint(stderr, q.offBy(time.Now()))
 	}
 	if slots > 1 {
@@ -103,6 +108,8 @@ func (w *worker) work(ctx context.Context) error {
 		switch {
 		case errors.Is(err, nats.ErrTimeout):
 			continue
+		case w.closed() != nil:
+			return w.closed()
 		case err != nil: // the server is away, as the connection has said
 			pause(ctx, time.Second)
 			continue
@@ -124,8 +131,10 @@ func pause(ctx context.Context, d time.Duration) {
 // do runs a job. The answer is stored before the job is gone, so that one of them is always there.
 func (w *worker) do(ctx context.Context, m jetstream.Msg) error {
 	var j job
-	if err := read(m, &j); err != nil {
+	if err := w.read(ctx, m, &j); isPermanent(err) {
 		return m.Term()
+	} else if err != nil {
+		return nil // the job is delivered again
 	}
 	a := answer{Job: j, Worker: w.name}
 	if meta, err := m.Metadata(); err != nil || meta.NumDelivered <= trials {
@@ -139,25 +148,40 @@ func (w *worker) do(ctx context.Context, m jetstream.Msg) error {
 			w.handBack(m, &j)
 			return nil
 		}
-		r := results.Results{Build: harness.ThisBuild()}
-		if err := r.Add(part); err != nil {
-			return err
-		}
-		if a.Results, err = r.JSON(); err != nil {
+		if err := a.fill(part); err != nil {
 			return err
 		}
 	}
-	if w.put(ctx, "answers", a) == nil {
-		_ = m.Ack() // if that is lost, the job comes again, and counts once
+	err := w.put(ctx, "answers", &j, a)
+	if isPermanent(err) { // another worker would fail alike, so the coordinator must stop
+		err = w.put(ctx, "answers", &j, answer{Job: j, Worker: w.name, Error: err.Error()})
+	}
+	if err == nil {
+		w.acknowledge(ctx, m)
+	} else if isPermanent(err) {
+		return err
 	}
 	return nil
+}
+
+// fill sets the results of an answer, or the error of a misconfigured scenario, which ends the campaign as it ends a sweep.
+func (a *answer) fill(part *results.Part) (err error) {
+	if part.Tally.Err != nil {
+		a.Error = part.Tally.Err.Error()
+		return nil
+	}
+	r := results.Results{Build: harness.ThisBuild()}
+	if err = r.Add(part); err == nil {
+		a.Results, err = r.JSON()
+	}
+	return err
 }
 
 // handBack leaves a job to somebody else, as one that nobody has tried.
 func (w *worker) handBack(m jetstream.Msg, j *job) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	if w.put(ctx, "jobs", j) == nil { // else it is given to somebody else in a while
+	if w.put(ctx, "jobs", j, j) == nil { // else it is given to somebody else in a while
 		_ = m.Ack()
 	}
 }
@@ -187,6 +211,10 @@ func (w *worker) sweepJob(ctx context.Context, j *job) (*results.Part, error) {
 	s, err := w.registry.Find(j.Scenario)
 	if err != nil {
 		return nil, fmt.Errorf("this worker is of another build than the campaign: %w", err)
+	}
+	if s.Digest != j.Digest {
+		return nil, fmt.Errorf("this worker has another version of %s than the campaign (%s, not %s): "+
+			"the program, its files and the release of Go must be the same", s.Name, s.Digest, j.Digest)
 	}
 	if !w.known[j.Scenario] {
 		if r := s.Watched(s.Plan(j.Seed), harness.Options{}, w.dog); r.Hash != j.Hash {

@@ -75,7 +75,9 @@ func (p *Part) Merge(o *Part) error {
 func (r *Results) JSON() ([]byte, error) {
 	j := resultsJSON{Format: Format, Build: r.Build, Sweeps: r.Sweeps, Parts: []*partJSON{}}
 	for _, p := range r.Parts {
-		j.Parts = append(j.Parts, &partJSON{p.Scenario.Name, p.Scenario.Digest, p.Seeds.String(), p.Wall.Seconds(), p.Divergence, p.Tally})
+		j.Parts = append(j.Parts, &partJSON{
+			p.Scenario.Name, p.Scenario.Digest, p.Seeds.String(), p.Wall.Seconds(), p.Divergence, p.Tally,
+		})
 	}
 	return json.Marshal(j)
 }

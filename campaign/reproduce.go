@@ -1,0 +1,157 @@
+package campaign
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/results"
+)
+
+// reproduction is a finding that has failed again.
+type reproduction struct {
+	signature string // which may be more detailed than the entry's
+	about     string
+	files     map[string][]byte // by name
+}
+
+// maxAboutBytes keeps an entry small, whatever a program prints.
+const maxAboutBytes = 1000
+
+// reproduce runs an entry's plan, which may be nil, and then its last and first seeds, until one fails as the entry did.
+// It returns nil if all ran and none did. It uses the commands that people would type, so that a run that hangs or takes
+// all memory ends only their process.
+func reproduce(ctx context.Context, e *Entry, plan []byte) (*reproduction, error) {
+	dir, err := os.MkdirTemp("", "seedbed")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	w := workbench{dir}
+	var signature string
+	var inconclusive error
+	if plan != nil {
+		if signature, inconclusive = w.replay(ctx, plan, e.Signature); signature != "" {
+			return w.record(ctx, signature)
+		}
+	}
+	for _, seed := range slices.Compact([]uint64{e.Last, e.First}) {
+		if plan, err = w.command(ctx, "plan", e.Scenario, "--seed", strconv.FormatUint(seed, 10), "--json"); err == nil {
+			signature, err = w.replay(ctx, plan, e.Signature)
+		}
+		if signature != "" {
+			w.shrink(ctx)
+			return w.record(ctx, signature)
+		}
+		inconclusive = cmp.Or(inconclusive, err)
+	}
+	return nil, inconclusive
+}
+
+// workbench is a temporary directory with the files of one finding. Commands do not run in it, but in the campaign's
+// working directory, to which the name of a seedbed.yaml may be relative.
+type workbench struct{ dir string }
+
+func (w workbench) path(name string) string { return filepath.Join(w.dir, name) }
+
+// replay runs a plan, and returns its signature if it fails as wanted. If it does not, no error means that it is
+// evidence of a fix.
+func (w workbench) replay(ctx context.Context, plan []byte, wanted string) (signature string, err error) {
+	if err := os.WriteFile(w.path(planFile), plan, 0o666); err != nil {
+		return "", err
+	}
+	out, err := w.command(ctx, "run", "--plan", w.path(planFile), "--json")
+	if err != nil {
+		return "", err
+	}
+	var run struct{ Verdict, Property, Detail, Symptom, Stack, Divergence string }
+	if err := json.Unmarshal(out, &run); err != nil {
+		return "", fmt.Errorf("run --json: %w", err)
+	}
+	r := harness.Result{Property: run.Property, Detail: run.Detail, Symptom: run.Symptom, Stack: run.Stack}
+	r.Verdict = checkers.Invalid
+	if run.Verdict == checkers.Unknown.String() {
+		r.Verdict = checkers.Unknown
+	}
+	switch {
+	case run.Verdict == checkers.Valid.String():
+		return "", nil
+	case results.Refines(r.Signature(), wanted):
+		return r.Signature(), nil
+	case r.Verdict == checkers.Unknown, run.Divergence != "":
+		return "", fmt.Errorf("its run is inconclusive: %s", cmp.Or(run.Divergence, r.Signature()))
+	}
+	return "", nil
+}
+
+// shrink replaces the plan by a smaller one. A plan that cannot be shrunk, such as that of an undecided run, stays.
+func (w workbench) shrink(ctx context.Context) {
+	small := w.path("small.json")
+	if _, err := w.command(ctx, "shrink", "--plan", w.path(planFile), "--out", small, "--workers", "1"); err == nil {
+		_ = os.Rename(small, w.path(planFile))
+	}
+}
+
+// record runs the plan once more, for its files.
+func (w workbench) record(ctx context.Context, signature string) (*reproduction, error) {
+	out, err := w.command(ctx, "run", "--plan", w.path(planFile), "--trace", w.path(traceFile), "--report", w.path(pageFile))
+	if err != nil {
+		return nil, err
+	}
+	about := firstLine(string(out))
+	if len(about) > maxAboutBytes {
+		about = strings.ToValidUTF8(about[:maxAboutBytes], "") + "…"
+	}
+	story, err := w.command(ctx, "explain", "--plan", w.path(planFile))
+	if err != nil {
+		story = []byte(err.Error() + "\n")
+	}
+	r := &reproduction{signature, about, map[string][]byte{storyFile: story}}
+	for _, name := range []string{planFile, traceFile, pageFile} {
+		if r.files[name], err = os.ReadFile(w.path(name)); err != nil {
+			return nil, err
+		}
+	}
+	for _, name := range []string{storyFile, pageFile} { // their commands are for readers who have downloaded the files
+		r.files[name] = bytes.ReplaceAll(r.files[name], []byte(w.dir+string(filepath.Separator)), nil)
+	}
+	return r, ctx.Err()
+}
+
+// command runs this program, and returns its output unless it ended without a verdict.
+func (w workbench) command(ctx context.Context, args ...string) ([]byte, error) {
+	me, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	var stderr bytes.Buffer
+	c := exec.CommandContext(ctx, me, args...)
+	c.Stderr = &stderr
+	out, err := c.Output()
+	const violated, nondeterministic = 1, 3
+	if code := c.ProcessState.ExitCode(); err == nil || code == violated || code == nondeterministic {
+		return out, nil
+	}
+	for line := range strings.Lines(stderr.String()) {
+		if line = strings.TrimSpace(line); line != "" && !strings.Contains(line, ": warning: ") {
+			return nil, errors.New(line)
+		}
+	}
+	return nil, err
+}
+
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+	return line
+}
