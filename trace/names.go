@@ -3,6 +3,8 @@ package trace
 import (
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -63,12 +65,12 @@ func renamed(text string, name func(sim.NodeID) string, calls map[string]int) st
 			i++
 		case c == '"':
 			quoted = !quoted
-		case c == 'n' && !quoted && (i == 0 || !isWord(text[i-1])):
+		case c == 'n' && !quoted && !isWord(utf8.DecodeLastRuneInString(text[:i])):
 			end := i + 1
 			for end < len(text) && text[end] >= '0' && text[end] <= '9' {
 				end++
 			}
-			if end == i+1 || text[i+1] == '0' || end < len(text) && isWord(text[end]) {
+			if end == i+1 || text[i+1] == '0' || isWord(utf8.DecodeRuneInString(text[end:])) {
 				continue
 			}
 			if len(calls) > 0 && end < len(text) && text[end] == ':' {
@@ -102,7 +104,5 @@ func renamed(text string, name func(sim.NodeID) string, calls map[string]int) st
 	return b.String() + text[done:]
 }
 
-// isWord tells whether a byte may be part of a word, in which "n6" is no node.
-func isWord(c byte) bool {
-	return c == '_' || c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= 0x80
-}
+// isWord tells whether a character may be part of a word, in which "n6" is no node. An arrow, as in n6→n1, is not.
+func isWord(c rune, _ int) bool { return c == '_' || unicode.IsLetter(c) || unicode.IsDigit(c) }

@@ -15,6 +15,7 @@ func TestRenamed(t *testing.T) {
 		"Grant{To:n6 [n6]}":                "Grant{To:c1 [c1]}",
 		`n6 writes "n6 \" n6" to n6`:       `c1 writes "n6 \" n6" to c1`,
 		"xn6, n6x, n_6, n, n06, on6":       "xn6, n6x, n_6, n, n06, on6",
+		"n6→n10↔n6 én6 n6é":                "c1→c5↔c1 én6 n6é",
 		"n99999999999999999999 nnn":        "n99999999999999999999 nnn",
 		"n10  ok\nn6   ok\nn10 ok":         "c5   ok\nc1   ok\nc5 ok",
 		"":                                 "",

@@ -209,7 +209,8 @@ func (c *Cluster) waiting() string {
 	for _, one := range c.clients {
 		switch {
 		case one.goal != "":
-			return fmt.Sprintf("no %s has succeeded on any node, even without faults: %s told %s %s", one.goal, one.node, one.name, one.told)
+			return fmt.Sprintf("no %s has succeeded on any node, even without faults: %s told %s %s",
+				one.goal, one.node, one.name, one.told)
 		case !one.served:
 			return fmt.Sprintf("%s asks in vain: %s told it %s", one.name, one.node, one.told)
 		}

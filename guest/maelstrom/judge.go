@@ -48,7 +48,8 @@ func (t Test) judge(ops []*sim.Op) checkers.Result {
 		panic("maelstrom: " + err.Error())
 	}
 	level, _ := t.level() // Check has looked
-	_, result, err := histories.Check(bytes.NewReader(history(ops, t.workload().eventual)), model, histories.Options{Format: histories.JSON, Level: level})
+	file := bytes.NewReader(history(ops, t.workload().eventual))
+	_, result, err := histories.Check(file, model, histories.Options{Format: histories.JSON, Level: level})
 	if err != nil { // an answer is not of the form that it should have
 		why := atLine.ReplaceAllString(cmp.Or(errors.Unwrap(err), err).Error(), "") // the wrapper is about the format of files
 		return checkers.Result{Verdict: checkers.Invalid, Anomaly: "malformed answer", Detail: why}
