@@ -49,72 +49,76 @@ var (
 var bugs = []bug{
 	{
 		Name:  "read-before-commit",
-		Title: "A new leader answers reads too early",
+		Title: "A new leader serves stale reads",
 		Link:  "https://github.com/etcd-io/etcd/issues/7331",
-		What: "A new leader has all that was committed, but does not know yet that it was. It answered `ReadIndex` with what it knew, " +
-			"before it had committed an entry of its own term. So clients read old data.",
+		What: "A new leader has every committed entry, but does not know the commit index until it has committed an entry of " +
+			"its own term. It answered `ReadIndex` before that point, so clients read stale data.",
 		In: v311, Fixed: v312, Scenario: "etcdraft/kv", Property: reads,
 	},
 	{
 		Name:  "pre-vote-old-refusals",
-		Title: "Refusals of an earlier election count for ever",
+		Title: "Rejections from an earlier election count forever",
 		Link:  "https://github.com/etcd-io/etcd/pull/8346",
-		What: "Two candidates refuse each other their votes. With `PreVote` they ask anew, and would get them now. But each kept the other's " +
-			"first answer, and nobody was elected any more.",
+		What: "Two candidates reject each other's vote requests. With `PreVote` they start a new round, in which each would " +
+			"grant its vote. But each kept the other's first response, so no leader was ever elected.",
 		In: v311, Fixed: v3535, Scenario: "etcdraft/kv", Property: oneLeader, Shows: oneTerm,
 	},
 	{
 		Name:  "pre-vote-lower-term",
-		Title: "Members of different terms never elect a leader",
+		Title: "Members with different terms never elect a leader",
 		Link:  "https://github.com/etcd-io/etcd/issues/8243",
-		What: "With `PreVote`, a member that was cut off has a lower term than the others, and keeps it while they ask for votes. They drop its " +
-			"questions and its answers because of that term. If its vote is needed, there is no leader any more.",
+		What: "With `PreVote`, a member that was partitioned has a lower term than the others, and keeps it while they " +
+			"campaign. They dropped its requests and responses because of that term. If its vote was needed for a quorum, no " +
+			"leader was ever elected.",
 		In: v311, Fixed: v3535, Scenario: "etcdraft/kv", Property: oneLeader, Shows: severalTerms,
 	},
 	{
 		Name:  "pre-vote-shorter-log",
-		Title: "A member of a high term with a short log blocks elections",
+		Title: "A member with a higher term and a shorter log blocks elections",
 		Link:  "https://github.com/etcd-io/etcd/issues/8501",
-		What: "With `PreVote`, a member with the shorter log but the higher term gets no votes. The other one would get them, but its questions " +
-			"were dropped without a word, because their term is lower. So neither ever led.",
+		What: "With `PreVote`, a member with a higher term but a shorter log gets no votes. The member with the longer log " +
+			"could win, but its requests were silently dropped because of their lower term, so neither became leader.",
 		In: v3327, Fixed: v3535, Scenario: "etcdraft/kv", Property: oneLeader,
 	},
 	{
 		Name:  "acknowledged-too-early",
-		Title: "A group of one acknowledges what its disk does not have",
+		Title: "A single-member group acknowledges writes before they are durable",
 		Link:  "https://github.com/etcd-io/etcd/issues/14370",
-		What: "A member may apply what is committed while its disk still works. A group of one took entries for committed as soon as they " +
-			"were proposed, so clients were told of success first. After a crash the write was gone.",
+		What: "A member may apply committed entries while its disk write is still in progress. A single-member group treated " +
+			"entries as committed as soon as they were proposed, so it acknowledged writes that a crash could still lose.",
 		In: v3535, Fixed: v360, Scenario: "etcdraft/server", Property: linearizable,
 	},
 	{
 		Name:  "read-repeated",
-		Title: "A repeated question confirms somebody else's read",
+		Title: "A retried ReadIndex confirms unrelated reads",
 		Link:  "https://github.com/etcd-io/raft/pull/397",
-		What: "A follower asks its leader for a `ReadIndex` again, with the same context, if an answer may be lost. Late answers to the heartbeats of " +
-			"the first question then count for the second, and for all questions before it in the queue. So a leader that was deposed " +
-			"meanwhile confirmed reads of its own.",
+		What: "A follower retries a `ReadIndex` request with the same context when the response may have been lost. Delayed " +
+			"responses to the heartbeats of the first request then counted for the retry, and for every request ahead of it " +
+			"in the queue. A leader that had been deposed in the meantime thus confirmed its own stale reads.",
 		In: v360, Fixed: v370, Scenario: "etcdraft/server", Property: reads,
 	},
 	{
 		Name:  "read-alone",
-		Title: "The newest version: a group of one reads old data after a restart",
+		Title: "A single-member group serves stale reads after a restart",
 		Link:  "https://github.com/etcd-io/raft/pull/105",
-		What: "A member need not sync which entries are committed (`MustSync`), so after a crash it may know of fewer than it had acknowledged. In " +
-			"groups of several, `ReadIndex` waits until the new leader has committed an entry of its term. A group of one answers at once, with " +
-			"what it knows. This takes a member that accepts requests while its disk works, as `Node` does, with `AsyncStorageWrites` or " +
-			"without; a loop that waits for the disk never shows it. A member avoids it by refusing reads until it has committed an entry of " +
-			"its term.",
+		What: "A member need not sync its commit index (`MustSync`), so after a crash the index may lag behind acknowledged " +
+			"writes. In larger groups, `ReadIndex` waits until the new leader has committed an entry of its own term, but a " +
+			"single-member group answers at once, with the stale index. The bug affects members that accept requests during a " +
+			"disk write, as `Node` does with or without `AsyncStorageWrites`; a loop that waits for the disk is safe. To " +
+			"avoid it, refuse reads until an entry of the current term is committed, as the members of all other scenarios " +
+			"do. In `etcdraft/alone`, one seed in 8 fails.",
 		In: v370, Scenario: "etcdraft/alone", Property: reads,
 	},
 	{
 		Name:  "leader-abdicates",
-		Title: "The newest version: no leader ever again, after one has taken its own vote away",
+		Title: "No leader is elected after the leader demotes itself",
 		Link:  "https://github.com/etcd-io/etcd/issues/12359",
-		What: "A change of members counts once it is applied, not once it is in the log. A leader that becomes a learner steps down at that " +
-			"moment (`StepDownOnRemoval`). The others may not know yet that the change is committed, and go on to ask the old voters. If " +
-			"enough of these are learners now, and have an entry more, they refuse their votes, and cannot stand for election themselves. " +
-			"An operator avoids it by handing the leadership over first.",
+		What: "A configuration change takes effect when it is applied, not when it is appended. Suppose that one change demotes " +
+			"the leader and another voter to learners. The leader applies it first, and steps down (`StepDownOnRemoval`). The " +
+			"other members do not know that the change is committed, so they keep requesting votes from the old voters. If " +
+			"the two learners have one more entry, they reject these requests, and they cannot campaign themselves. To avoid " +
+			"the deadlock, transfer leadership before demoting the leader; leaders in `etcdraft/membership` refuse to demote " +
+			"themselves. In `etcdraft/abdication`, about one seed in 20,000 fails.",
 		In: v370, Scenario: "etcdraft/abdication", Property: oneLeader, First: 20_000_001,
 	},
 }
