@@ -10,7 +10,7 @@ func main() {
 	db = must(badger.Open(small))
 	check(db.View(func(tx *badger.Txn) error {
 		if string(must(must(tx.Get([]byte("key"))).ValueCopy(nil))) == "value" {
-			works("a value is there after the database was opened again")
+			works("a value survives reopening the database")
 		}
 		return nil
 	}))

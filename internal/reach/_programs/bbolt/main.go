@@ -12,7 +12,7 @@ func main() {
 	db = must(bbolt.Open("bolt.db", 0o644, nil))
 	check(db.View(func(tx *bbolt.Tx) error {
 		if string(tx.Bucket(bucket).Get(key)) == "value" {
-			works("a value is there after the database was opened again")
+			works("a value survives reopening the database")
 		}
 		return nil
 	}))

@@ -27,7 +27,7 @@ func main() {
 					check(proto.Unmarshal(entry.GetData(), change))
 					node.ApplyConfChange(change)
 				} else if string(entry.GetData()) == "command" {
-					works("a node leads, and commits a command")
+					works("a node becomes leader and commits a command")
 				}
 			}
 			node.Advance()

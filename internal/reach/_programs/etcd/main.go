@@ -16,6 +16,6 @@ func main() {
 	client := must(clientv3.New(clientv3.Config{Endpoints: []string{embed.DefaultAdvertiseClientURLs}}))
 	must(client.Put(context.Background(), "key", "value"))
 	if got := must(client.Get(context.Background(), "key")); len(got.Kvs) == 1 && string(got.Kvs[0].Value) == "value" {
-		works("a client puts a value, and gets it")
+		works("a client puts and gets a value")
 	}
 }

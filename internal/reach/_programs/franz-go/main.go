@@ -14,7 +14,7 @@ func main() {
 	check(client.ProduceSync(ctx, kgo.StringRecord("event")).FirstErr())
 	for _, record := range client.PollFetches(ctx).Records() {
 		if string(record.Value) == "event" {
-			works("a client produces to a broker of kfake, and consumes from it")
+			works("a client produces to a kfake broker and consumes from it")
 		}
 	}
 }

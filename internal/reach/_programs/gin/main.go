@@ -14,6 +14,6 @@ func main() {
 	listener := must(net.Listen("tcp", "n1:8080"))
 	go func() { check(router.RunListener(listener)) }()
 	if string(must(io.ReadAll(must(http.Get("http://n1:8080/names/gin")).Body))) == "gin" {
-		works("a client asks a server over HTTP")
+		works("a server handles an HTTP request")
 	}
 }

@@ -11,6 +11,6 @@ func main() {
 	check(db.Close())
 	db = must(leveldb.OpenFile("data", nil))
 	if string(must(db.Get([]byte("key"), nil))) == "value" {
-		works("a value is there after the database was opened again")
+		works("a value survives reopening the database")
 	}
 }

@@ -41,6 +41,6 @@ func main() {
 	check(command.Error())
 	check(server.Snapshot().Error())
 	if command.Response() == "command" {
-		works("a server leads, commits a command, and takes a snapshot")
+		works("a server becomes leader, commits a command, and takes a snapshot")
 	}
 }

@@ -17,5 +17,5 @@ func main() {
 	for members[0].NumMembers() < 2 || members[1].NumMembers() < 2 {
 		time.Sleep(10 * time.Millisecond)
 	}
-	works("two members find each other")
+	works("two members discover each other")
 }

@@ -13,6 +13,6 @@ func main() {
 	ctx := context.Background()
 	check(client.Set(ctx, "key", "value", 0).Err())
 	if must(client.Get(ctx, "key").Result()) == "value" {
-		works("a client of go-redis sets a value, and gets it")
+		works("a go-redis client sets and gets a value")
 	}
 }

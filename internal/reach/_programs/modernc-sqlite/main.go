@@ -12,6 +12,6 @@ func main() {
 	var text string
 	check(db.QueryRow("SELECT text FROM texts").Scan(&text))
 	if text == "value" {
-		works("a row is written, and read")
+		works("a row is written and read")
 	}
 }

@@ -21,6 +21,6 @@ func main() {
 	stream := must(client.CreateStream(ctx, jetstream.StreamConfig{Name: "EVENTS", Subjects: []string{"events"}}))
 	must(client.Publish(ctx, "events", []byte("event")))
 	if string(must(stream.GetMsg(ctx, 1)).Data) == "event" {
-		works("a client publishes to a stream of JetStream, and reads from it")
+		works("a client publishes to a JetStream stream and reads from it")
 	}
 }

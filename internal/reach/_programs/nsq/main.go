@@ -15,7 +15,7 @@ func main() {
 	consumer := must(nsq.NewConsumer("events", "all", nsq.NewConfig()))
 	consumer.AddHandler(nsq.HandlerFunc(func(m *nsq.Message) error {
 		if string(m.Body) == "event" {
-			works("a client publishes a message, and another gets it")
+			works("one client publishes a message and another receives it")
 		}
 		return nil
 	}))

@@ -10,6 +10,6 @@ func main() {
 	value, _, err := db.Get([]byte("key"))
 	check(err)
 	if string(value) == "value" {
-		works("a value is there after the database was opened again")
+		works("a value survives reopening the database")
 	}
 }

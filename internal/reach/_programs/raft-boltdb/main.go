@@ -13,6 +13,6 @@ func main() {
 	var entry raft.Log
 	check(store.GetLog(1, &entry))
 	if string(entry.Data) == "entry" {
-		works("an entry is there after the log was opened again")
+		works("an entry survives reopening the log")
 	}
 }

@@ -30,5 +30,5 @@ func main() {
 			panic(answer)
 		}
 	}
-	works("a client sets a value, and gets it")
+	works("a client sets and gets a value")
 }

@@ -10,6 +10,6 @@ func main() {
 	check(log.Close())
 	log = must(wal.Open(options))
 	if data, _, err := log.NewReader().Next(); err == nil && string(data) == "entry" {
-		works("an entry is there after the log was opened again")
+		works("an entry survives reopening the log")
 	}
 }

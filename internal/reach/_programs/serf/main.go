@@ -18,7 +18,7 @@ func main() {
 	check(agents[1].UserEvent("release", nil, false))
 	for event := range events {
 		if user, ok := event.(serf.UserEvent); ok && user.Name == "release" {
-			works("two agents find each other, and one gets the other's event")
+			works("two agents discover each other and one receives the other's event")
 		}
 	}
 }

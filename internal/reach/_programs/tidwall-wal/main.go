@@ -8,6 +8,6 @@ func main() {
 	check(log.Close())
 	log = must(wal.Open("log", nil))
 	if string(must(log.Read(1))) == "entry" {
-		works("an entry is there after the log was opened again")
+		works("an entry survives reopening the log")
 	}
 }
