@@ -50,7 +50,7 @@ once, or it does not compile; 130 interrupted.`,
 			"mutants raft wal", "those of two models",
 			"mutants --write docs/mutants.md", "all, as a page",
 			"mutants raft --write docs/mutants.md", "those of one model, on that page",
-			"mutants --mixes --write docs/swarms.md", "how good swarms are, as a page"),
+			"mutants --mixes --write swarm-mixes.md", "how good swarms are, as a page"),
 	}
 	ranges := newOption(c, "ranges", "N", fmt.Sprintf("look for each in so many ranges of seeds; %d unless given", leastRanges), number(1, 1000))
 	seeds := newOption(c, "seeds", "N", "give a range up after so many seeds; 5000 unless given", number(1, 1_000_000))
