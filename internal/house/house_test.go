@@ -75,7 +75,7 @@ var rules = []rule{
 	// Front ends: only mains and tests import them.
 	{pkg: "simtest", ours: "harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
-	{pkg: "cli", ours: "studies harness report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants",
+	{pkg: "cli", ours: "studies harness report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "cmd/seedbed", ours: "cli harness internal/cache scenarios studies"}, // and no guest: it becomes the next
 	{pkg: "cmd/seedbed-guest", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/seeds", others: "github.com/spf13/pflag golang.org/x/sys"},
@@ -95,6 +95,8 @@ var rules = []rule{
 	{pkg: "internal/charset", linted: true},
 	{pkg: "internal/yamlform", ours: "internal/charset", others: "go.yaml.in/yaml/v3"},
 	{pkg: "internal/seeds"},
+	{pkg: "internal/cmdline", others: "github.com/spf13/cobra"},
+	{pkg: "internal/junit", ours: "trace"},
 	{pkg: "internal/cache", others: "github.com/spf13/pflag"},
 	{pkg: "internal/results", ours: "harness internal/seeds"},
 	{pkg: "internal/lint", others: "golang.org/x/tools"},
