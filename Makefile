@@ -1,41 +1,42 @@
-# Everything here needs Go and nothing else, except race (a C compiler), cross (that and qemu-user) and accept (npm): what is
-# missing is skipped, and said so. With CI=true in the environment it is a failure instead.
+# Every target needs only Go, except race (a C compiler), cross (that and qemu-user) and accept (npm). A check whose tool is missing
+# is skipped with a message; with CI=true in the environment it fails instead.
 
 SHELL    := bash
 GO       ?= go
 FUZZTIME ?= 10s
 SEEDS    ?= 1-10000
 
-.PHONY: test long compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld reach accept shots examples
+.PHONY: test long compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld \
+	reach accept shots examples workflows nightly cross-examples found stories benchmarks-run
 
-# The longest tests. Those of what is very large:
+# The longest tests: those with very large inputs,
 longest := AMillionOperations MillionSteps LongRunsAreServedByParts StepsOfLargeClustersCostNoMore LongPartitions TwentyClients FortyClients \
 	LongSwaps WatchdogHasPatienceWithLargeRuns
-# of very many runs or histories:
+# with very many runs or histories,
 longest += ExportsAreJudgedAlike PassAgreesWithTheSearch OnceAgreesWithTheSearch QueueIsSound TransactionsOfStores RegisterTransactionsOfStores \
 	WhatWorksIsValid RightNodesAreNotAccused TheSumIsThatOfOneSweep
-# of studies against published figures and formulas:
+# that compare studies with published figures and formulas,
 longest += EpidemicAgreesWithTheTables OrdersDifferUnderOverload QueuesAreAsInTheory PaymentsAreIsolated OneFeeLogIsAKnee SwimDetectionTime \
 	RoundsFollowTheLaws
-# of all scenarios again:
+# that run all scenarios again,
 longest += Catalogue CatalogueFaultsAreUniform WordsAreAboutFacts MessagesAreNotChanged LookingChangesNothing LogViewOfEachModel FactsAreStated \
 	NothingHoldsOfNothing RemovingAFaultDisturbsNoDraw ViewsOfRecordings TenTimesTheWork
-# of pages in a browser:
+# that drive a browser,
 longest += FailureInBrowser HostilePairIsText HostileContentIsText OnePage DarkAndPrint PageReadsAsGo StepsThatAreAskedFor ServedWindows
-# and those that build many programs, such as the commands in the docs:
+# and that build many programs, such as the commands in the docs:
 longest += ConsoleBlocks MutantsOfAnotherModule Outside
 LONGEST := Test($(shell tr ' ' '|' <<<'$(longest)'))
 
-# All tests but the longest, and those. They make much garbage around little that lives: collecting it less often saves a third of their
-# time. What go test would vet by itself is a part of what go vet has just seen. Some packages wait a lot, for a browser or for programs
-# that they have started, so at least four are tested at once, and those that take longest begin first. Scenarios have their first seeds,
-# and in long all 200, in which whatever may happen must have happened.
+# test runs all tests but the longest and those of compat; long runs the longest. A higher GOGC saves a third of their time. Some
+# packages mostly wait for a browser or a child process, so at least four run at once, the slowest first. Scenarios run 40 seeds in
+# test and 200 in long, which is enough to demand every "sometimes".
 test long: export GOGC = 400
 test: export SEEDBED_SEEDS ?= 1-40
 test: at_once := $(shell [ "$$(getconf _NPROCESSORS_ONLN)" -ge 4 ] || echo -p=4)
 test:
 	CGO_ENABLED=0 $(GO) vet ./...
-	CGO_ENABLED=0 $(GO) test -vet=off $(at_once) -skip '^$(LONGEST)$$' ./scenarios ./internal/compat ./cli ./report ./checkers ./guest/... ./...
+	CGO_ENABLED=0 $(GO) test -vet=off $(at_once) -skip '^$(LONGEST)$$' ./scenarios ./cli ./report ./checkers ./guest/... \
+		$$($(GO) list ./... | grep -v /internal/compat$$)
 long: packages = $(sort $(dir $(shell grep -rlE '^func $(LONGEST)\b' --include='*_test.go' --exclude-dir=realworld --exclude-dir=testdata .)))
 long:
 	CGO_ENABLED=0 $(GO) test -vet=off -run '^$(LONGEST)$$' ./internal/docs/ $(packages)
@@ -45,8 +46,7 @@ long:
 compat:
 	CGO_ENABLED=0 $(GO) test ./internal/compat
 
-# What linters find in code that is newer than the first release: .golangci.yml says which they are. A shallow clone lacks that
-# commit, and cannot tell what is newer.
+# The linters of .golangci.yml, on code that is newer than the first release. A shallow clone lacks that commit.
 lint:
 	@released=$$(cat internal/compat/released); \
 	if git cat-file -e "$$released" 2>/dev/null || git fetch --quiet --unshallow; then \
@@ -55,13 +55,33 @@ lint:
 		echo "SKIPPED: lint needs commit $$released, and this clone has no history; git fetch --unshallow brings it"; \
 	fi
 
-# Known holes in what the project needs. VULNDB may be a copy of the database, as file:///FOLDER, where the network is closed.
+# The GitHub workflows.
+workflows:
+	CGO_ENABLED=0 $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+
+# The checks that are too slow for each change. They take hours; .github/workflows/nightly.yml runs them side by side.
+nightly: cross-models cross-examples fuzz mutants found stories benchmarks-run
+
+# Every plan in docs/plans/found still reproduces its bug.
+found:
+	.ci/found
+	$(GO) -C realworld/etcdraft test -count=1 -timeout 1h ./found -all
+
+# The recordings with which explanations are tested still match their mutants.
+stories:
+	$(GO) run ./tools/mistakes -check
+
+# Every benchmark still runs.
+benchmarks-run:
+	$(GO) test ./scenarios/... ./checkers ./sim ./guest ./wal ./netsim -run '^$$' -bench . -benchtime 1x -skip 'Gossip/.*/nodes=1000000'
+
+# Known vulnerabilities in dependencies. Without a network, VULNDB may name a copy of the database: file:///DIRECTORY.
 VULNDB ?= https://vuln.go.dev
 vulnerabilities:
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB) ./...
 
-# All tests but the longest under the race detector, scenarios with few seeds: worlds are of one goroutine, and what runs at
-# once is the same for any number of them. RACE may name those packages alone that do start goroutines.
+# All tests but the longest under the race detector, scenarios with few seeds: each run uses one goroutine, so more
+# seeds add no concurrency. RACE selects the packages.
 RACE ?= ./...
 race:
 	@if command -v "$$($(GO) env CC)" >/dev/null; then \
@@ -72,7 +92,7 @@ race:
 		echo "SKIPPED: the race detector needs a C compiler, and there is none"; \
 	fi
 
-# Exports are read by readers of other projects, which npm installs at the versions of a lock file: 200 MB.
+# The exports, read by the tools that they are for. npm installs those from a lock file: 200 MB.
 accept:
 	@if command -v npm >/dev/null; then \
 		set -ex; npm ci --no-audit --no-fund --loglevel=error --prefix export/testdata/accept; \
@@ -85,28 +105,30 @@ accept:
 
 # Which libraries and servers work on a node, as docs/what-works.md tells. ONLY=REGEXP runs some of them.
 reach:
-	$(GO) run ./internal/reach -only '$(ONLY)'
+	$(GO) run ./tools/reach -only '$(ONLY)'
 
 # Pictures of three failures, in docs/shots. They need chromium.
 shots:
-	$(GO) run ./internal/shots
+	$(GO) run ./tools/shots
 
-# Worlds of real programs: those in which seeds seldom or never find a bug, and those in which many do.
+# The example specs: those in which seeds rarely or never find a bug, and those in which many do.
 SOUND := $(patsubst %,realworld/%.yaml,raftkv/seedbed nats/seedbed etcd/seedbed limits/seedbed memberlist/seedbed workflows/seedbed \
 	engines/bbolt engines/etcdwal engines/goleveldb engines/pebble engines/rosedb-fresh)
 FOUND := $(patsubst %,realworld/%.yaml,engines/badger engines/raftwal engines/rosedb engines/tidwall)
 
 # Some seeds of each example, twice: runs must be equal, and valid where nothing is known to be wrong.
 examples:
-	$(GO) run ./internal/cross -here -sound -seeds 5 -plans 100 $(SOUND)
-	$(GO) run ./internal/cross -here -seeds 5 -plans 100 $(FOUND)
+	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(SOUND)
+	$(GO) run ./tools/cross -here -seeds 5 -plans 100 $(FOUND)
 
-# The hashes of seeds and plans, over builds, settings, releases of Go and processors. Models take minutes, and real programs many hours.
+# The hashes of seeds and plans, across builds, settings, Go releases and CPU architectures. Models take minutes, and real programs many hours.
 cross: cross-models cross-programs
 cross-models:
-	$(GO) run ./internal/cross
+	$(GO) run ./tools/cross
+cross-examples:
+	$(GO) run ./tools/cross -seeds 5 -plans 1000 $(SOUND) $(FOUND)
 cross-programs:
-	$(GO) run ./internal/cross -seeds 100 -plans 1000 $(SOUND) $(FOUND)
+	$(GO) run ./tools/cross -seeds 100 -plans 1000 $(SOUND) $(FOUND)
 
 # Each fuzz target for a while, or every third one with TURN=0, 1 or 2. Shrinking what is new but harmless would eat most of it. A
 # target that failed because its time was up, with no failing input, has met a race in Go's coordinator (go.dev/issue/75804), and is run
@@ -123,17 +145,17 @@ fuzz:
 		done; \
 	done
 
-# What the project promises about speed, beside what this machine reaches. ONLY=TOPIC measures a part of it.
+# The benchmarks, beside their targets. ONLY=TOPIC selects some.
 bench:
-	$(GO) run ./internal/bench $(ONLY)
+	$(GO) run ./tools/bench $(ONLY)
 
 # No finding in very many seeds of the models that are meant to be right.
 soak:
 	$(GO) run ./cmd/seedbed sweep raft/kv raft/log raft/election --seeds $(SEEDS)
 
-# Recordings of planted mistakes, for the test that stories name them.
+# Records the mutants' runs with which explanations are tested.
 mistakes:
-	$(GO) run ./internal/mistakes
+	$(GO) run ./tools/mistakes
 
 # How many seeds it takes to find each planted mistake, as docs/mutants.md tells.
 mutants:

@@ -17,7 +17,7 @@ import (
 )
 
 // mistakes are recordings of planted mistakes, and what their stories must say: at which step the mistake was made, and which
-// value or promise it broke. "go run ./internal/mistakes" makes the recordings, and with -check sees to it that they are still true.
+// value or promise it broke. "go run ./tools/mistakes" makes the recordings, and with -check sees to it that they are still true.
 var mistakes = []struct {
 	file string // as the mutant is called
 	step uint64 // of the sentence; 0: it is a conclusion, at no step
@@ -80,7 +80,7 @@ func inWordsOfToday(t *testing.T, file string) *trace.Reader {
 	require.NoError(t, err)
 	want, err := json.Marshal(plan)
 	require.NoError(t, err)
-	require.JSONEq(t, string(want), string(h.Plan), "it is of another plan; make it anew: go run ./internal/mistakes")
+	require.JSONEq(t, string(want), string(h.Plan), "it is of another plan; make it anew: go run ./tools/mistakes")
 	outcome := h.Outcome
 	h.Outcome, h.Words = trace.Outcome{}, scenario(t, h.Scenario).Words
 	var renewed bytes.Buffer

@@ -16,13 +16,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [cross-models, cross-examples, fuzz, mutants, found, accept, benchmarks-run] # the parts of make nightly
+        target: [cross-models, cross-examples, fuzz, mutants, found, stories, benchmarks-run] # the parts of make nightly
     env:
       CI: "true"
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends qemu-user nodejs npm
+      - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends qemu-user
       - run: make ${{ matrix.target }}
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4

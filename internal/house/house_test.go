@@ -101,16 +101,16 @@ var rules = []rule{
 	{pkg: "internal/results", ours: "harness internal/seeds"},
 	{pkg: "internal/lint", others: "golang.org/x/tools"},
 	{pkg: "internal/measured", ours: "harness/measure internal/race", others: suites + " github.com/spf13/pflag"},
-	{pkg: "internal/crosshash", ours: "guest/world harness scenarios sim"},
-	{pkg: "internal/cross", ours: "guest/build guest/world"},
-	{pkg: "internal/bench"},
+	{pkg: "tools/crosshash", ours: "guest/world harness scenarios sim"},
+	{pkg: "tools/cross", ours: "guest/build guest/world"},
+	{pkg: "tools/bench"},
 	{pkg: "internal/house"},
 	{pkg: "internal/docs"},
 	{pkg: "internal/compat", ours: "cli"}, // its tests are of programs
 	{pkg: "internal/mutants", ours: "sim", others: "golang.org/x/tools"},
-	{pkg: "internal/mistakes", ours: "internal/mutants trace"},
-	{pkg: "internal/reach", ours: "guest guest/build disksim sim clock"},
-	{pkg: "internal/shots", ours: "internal/mutants"},
+	{pkg: "tools/mistakes", ours: "internal/mutants trace"},
+	{pkg: "tools/reach", ours: "guest guest/build disksim sim clock"},
+	{pkg: "tools/shots", ours: "internal/mutants"},
 }
 
 const (

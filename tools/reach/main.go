@@ -1,11 +1,11 @@
 // Command reach finds out which libraries and servers run on a node, and writes docs/what-works.md:
 //
-//	go run ./internal/reach           # all of them, which takes half an hour
-//	go run ./internal/reach -only raft # those whose names match
+//	go run ./tools/reach           # all of them, which takes half an hour
+//	go run ./tools/reach -only raft # those whose names match
 //
 // It runs in the module's root. Each has a small program in _programs that uses it. The command gets the newest release from the module
 // proxy, compiles the program as "seedbed build" does, and runs it on one node of a quiet world. Each is tried in a process of its own, so
-// that none can stop the others. The results are in internal/reach/results.json. Those that are not tried stay as they are.
+// that none can stop the others. The results are in tools/reach/results.json. Those that are not tried stay as they are.
 package main
 
 import (

@@ -26,7 +26,7 @@ func main() {
 	flag.DurationVar(&b.each, "benchtime", 400*time.Millisecond, "`time` per benchmark and turn")
 	flag.IntVar(&b.seeds, "seeds", 1000, "`seeds` per worker of the sweeps")
 	flag.IntVar(&b.long, "long", 100_000, "`seeds` of the sweep whose memory is measured, once")
-	strict := flag.Bool("strict", false, "end with 1 if a promise is not kept")
+	strict := flag.Bool("strict", false, "exit with 1 if a target is missed")
 	flag.Parse()
 	chosen, err := choose(flag.Args())
 	if err != nil {

@@ -1,4 +1,4 @@
-// Command mistakes records runs of planted mistakes, for the test that stories name them: go run ./internal/mistakes, in the
+// Command mistakes records runs of planted mistakes, for the test that stories name them: go run ./tools/mistakes, in the
 // module's root. Each is a plan in report/testdata/mistakes, called like its mutant, and beside it the recording. For a mutant
 // that is named as an argument, and has no plan yet, it looks for a seed and makes that smaller first. With -check it writes
 // nothing, and fails if a plan does not violate the same any more.
@@ -139,7 +139,7 @@ func compare(one, other string) error {
 		f.Close()
 	}
 	if a, b := headers[0], headers[1]; a.Property != b.Property || a.Detail != b.Detail {
-		return fmt.Errorf("%s shows %s: %s; now its plan shows %s: %s; record it anew with go run ./internal/mistakes", one, a.Property, a.Detail, b.Property, b.Detail)
+		return fmt.Errorf("%s shows %s: %s; now its plan shows %s: %s; record it anew with go run ./tools/mistakes", one, a.Property, a.Detail, b.Property, b.Detail)
 	}
 	return nil
 }

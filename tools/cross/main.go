@@ -29,7 +29,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world"
 )
 
-const program = "github.com/seedbed-sim/seedbed/internal/crosshash"
+const program = "github.com/seedbed-sim/seedbed/tools/crosshash"
 
 // releases of Go that must agree; the newest patch of each.
 var releases = []string{"go1.26", "go1.27"}

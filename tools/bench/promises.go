@@ -48,7 +48,6 @@ var topics = []topic{
 			{what: "event log, appended, read, judged", unit: "records/s", of: metric("OlepLog records/s"), limit: 300_000, floor: true},
 		},
 	},
-	besideRelease("raft/kv", "raft/log", "raft/election", "olep/log", "olep/payments", "gossip/scuttlebutt", "disk/wal"),
 	consensus("raft", "vr", "vr-memory", "vr-members", "vr-memory-members", "paxos", "paxos-members", "zab", "backups", "chain"),
 	{
 		name: "checkers",

@@ -16,9 +16,9 @@ func TestThePageShowsTheResults(t *testing.T) {
 	require.NoError(t, err)
 	page, err := os.ReadFile(pageFile)
 	require.NoError(t, err)
-	require.Equal(t, r.page(), string(page), "go run ./internal/reach -only '^$' writes it anew")
+	require.Equal(t, r.page(), string(page), "go run ./tools/reach -only '^$' writes it anew")
 	for name := range r {
-		assert.DirExists(t, "internal/reach/_programs/"+name)
+		assert.DirExists(t, "tools/reach/_programs/"+name)
 	}
 }
 
@@ -46,7 +46,7 @@ func TestMain(m *testing.M) {
 func TestProgramsAreTriedApart(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.MkdirAll("docs", 0o755))
-	require.NoError(t, os.MkdirAll("internal/reach", 0o755))
+	require.NoError(t, os.MkdirAll("tools/reach", 0o755))
 	require.NoError(t, results{"redcon": {Version: "v1.0.0", Lacks: "os_x"}, "hashicorp-raft": {Version: "v1.0.0", Works: "it leads"}}.write())
 	assert.ErrorContains(t, run(t.Context(), "^(redcon|goleveldb|tidwall-wal|bbolt)$", 2*time.Second), "redcon: exit status 1")
 	page, err := os.ReadFile(pageFile)

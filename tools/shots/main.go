@@ -1,4 +1,4 @@
-// Command shots plants three mistakes, finds a seed that shows each, and takes pictures of the pages: go run ./internal/shots,
+// Command shots plants three mistakes, finds a seed that shows each, and takes pictures of the pages: go run ./tools/shots,
 // in the module's root. It needs chromium.
 package main
 
