@@ -1,12 +1,6 @@
-// Command seedbed is the command line over the project's own scenarios and studies; see package cli.
+// Command seedbed runs deterministic simulations of the built-in models and of real Go programs. See seedbed --help.
 package main
 
-import (
-	"github.com/seedbed-sim/seedbed/cli"
-	"github.com/seedbed-sim/seedbed/scenarios"
-	"github.com/seedbed-sim/seedbed/studies"
-)
+import "github.com/seedbed-sim/seedbed/internal/commands"
 
-func main() {
-	cli.Program{Scenarios: scenarios.Catalogue().All(), Studies: studies.Catalogue(), Commands: others, Open: openWorld}.Main()
-}
+func main() { commands.Main() }

@@ -77,13 +77,14 @@ var rules = []rule{
 		others: "pgregory.net/rapid"},
 	{pkg: "cli", ours: "studies harness report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
-	{pkg: "cmd/seedbed", ours: "cli harness internal/cache scenarios studies"}, // and no guest: it becomes the next
-	{pkg: "cmd/seedbed-guest", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/seeds", others: "github.com/spf13/pflag golang.org/x/sys"},
+	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/seeds", others: "github.com/spf13/pflag"},
+	{pkg: "cmd/seedbed", ours: "internal/commands"},
+	{pkg: "cmd/seedbed-guest", ours: "internal/commands"},
 
 	// Campaigns, which link a server and databases, apart from all others.
 	{pkg: "campaign", ours: "harness checkers trace internal/results internal/seeds",
 		others: "github.com/nats-io github.com/jackc/pgx github.com/ncruces/go-sqlite3 github.com/VictoriaMetrics/metrics github.com/klauspost/compress github.com/spf13/pflag"},
-	{pkg: "cmd/seedbed-campaign", ours: "campaign cli scenarios studies harness guest/world internal/cache"},
+	{pkg: "cmd/seedbed-campaign", ours: "campaign scenarios harness internal/commands"},
 
 	// Suites that any implementation of a port is tested with, and odd values.
 	{pkg: "internal/layout/odd", others: suites},

@@ -14,8 +14,9 @@ func TestNobodyCompilesWhatOnlyToolsNeed(t *testing.T) {
 	for _, test := range []struct{ packages, never string }{
 		{"harness", module + "models/ " + module + "scenarios"},
 		{"harness sim checkers", "gonum.org/ github.com/chromedp/ go/types golang.org/x/tools/ net/http github.com/tetratelabs/"},
-		{"cmd/seedbed simtest", "github.com/chromedp/ github.com/tetratelabs/"},
-		{"cmd/seedbed", "go/types github.com/stretchr/"},
+		{"cli simtest", "github.com/chromedp/ github.com/tetratelabs/"},
+		{"cli", "go/types"},
+		{"cmd/seedbed", "github.com/stretchr/ github.com/chromedp/ github.com/nats-io/"},
 	} {
 		args := []string{"list", "-deps"}
 		for name := range strings.FieldsSeq(test.packages) {

@@ -1,4 +1,4 @@
-package main
+package commands
 
 import (
 	"fmt"
@@ -16,7 +16,7 @@ type progress struct {
 
 const progressEvery = 15 * time.Second
 
-func (t *testing) startProgress(path string) *progress {
+func (t *testCommand) startProgress(path string) *progress {
 	p := &progress{quit: make(chan struct{})}
 	p.test.Store("")
 	go p.tell(t.build.Stderr, path, t.seeds.Len())

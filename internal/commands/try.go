@@ -1,4 +1,4 @@
-package main
+package commands
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -121,9 +120,9 @@ func (t *trial) run(program *guest.Program) {
 			t.lines = append(t.lines, line)
 		},
 	}))
-	began := processorTime()
+	began := readCPUTime()
 	w.RunUntil(clock.Time(tried))
-	t.cpu = processorTime() - began
+	t.cpu = readCPUTime() - began
 	t.state, _ = w.Node(node).(sim.Inspector).Inspect().(guest.State)
 	t.disk = disk.Stats()
 	if end != nil {
@@ -135,12 +134,6 @@ func (t *trial) run(program *guest.Program) {
 	if end != nil {
 		t.stopped = max(ended.Sub(clock.Time(tried)), 1)
 	}
-}
-
-func processorTime() time.Duration {
-	var r syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r)
-	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
 func (t *trial) report(w io.Writer) {

@@ -1,4 +1,4 @@
-package main
+package commands
 
 import (
 	"cmp"
@@ -43,8 +43,8 @@ Examples:
 Flags:
 `
 
-// testing is one call of the command.
-type testing struct {
+// testCommand is one invocation of seedbed test.
+type testCommand struct {
 	build    build.Options
 	seeds    seeds.Ranges
 	verbose  bool
@@ -57,7 +57,7 @@ type testing struct {
 }
 
 func runTest(args []string, stdout, stderr io.Writer) (code int, err error) {
-	t := &testing{stdout: stdout, build: build.Options{Stderr: stderr, Tests: true}}
+	t := &testCommand{stdout: stdout, build: build.Options{Stderr: stderr, Tests: true}}
 	patterns, err := t.read(args)
 	if err != nil {
 		return 2, err
@@ -93,7 +93,7 @@ func runTest(args []string, stdout, stderr io.Writer) (code int, err error) {
 }
 
 // fail tells of a package whose tests cannot run.
-func (t *testing) fail(p build.Package, err error) {
+func (t *testCommand) fail(p build.Package, err error) {
 	text, more, _ := strings.Cut(err.Error(), "\n")
 	if n := strings.Count(more, "\n") + 1; more != "" {
 		text += fmt.Sprintf(" (and %d more)", n)
@@ -103,7 +103,7 @@ func (t *testing) fail(p build.Package, err error) {
 }
 
 // read reads the command line, and returns the patterns of packages; none if it has shown its help.
-func (t *testing) read(args []string) (patterns []string, err error) {
+func (t *testCommand) read(args []string) (patterns []string, err error) {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.Usage = func() {}
 	asked := f.BoolP("help", "h", false, "this text")
@@ -185,7 +185,7 @@ func quote(text string) string {
 }
 
 // test runs the tests of one package, and says what came of them.
-func (t *testing) test(p build.Package) error {
+func (t *testCommand) test(p build.Package) error {
 	started := time.Now()
 	o := t.build
 	o.Package = p.Path
@@ -236,7 +236,7 @@ func (t *testing) test(p build.Package) error {
 }
 
 // repeat is the command that repeats a run. It runs all its tests, since those before a failure decide what the failing one draws.
-func (t *testing) repeat(p build.Package, seed uint64) string {
+func (t *testCommand) repeat(p build.Package, seed uint64) string {
 	name := p.Path
 	if here, err := os.Getwd(); err == nil {
 		if below, err := filepath.Rel(here, p.Folder); err == nil && filepath.IsLocal(below) {

@@ -1,16 +1,16 @@
-package main
+package commands
 
 import (
 	"regexp"
 	"strings"
-	gotesting "testing"
+	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
 // testMixed runs the command on testdata/mixed. It returns the reports, each up to its again: line, and the summary behind them.
-func testMixed(t *gotesting.T, wantCode int, args ...string) (reports []string, summary string) {
+func testMixed(t *testing.T, wantCode int, args ...string) (reports []string, summary string) {
 	var stdout, stderr strings.Builder
 	code, err := runTest(append([]string{"./testdata/mixed"}, args...), &stdout, &stderr)
 	require.NoError(t, err)
@@ -20,7 +20,7 @@ func testMixed(t *gotesting.T, wantCode int, args ...string) (reports []string, 
 }
 
 // requireReports demands one report for each pattern, and no others.
-func requireReports(t *gotesting.T, reports []string, patterns ...string) {
+func requireReports(t *testing.T, reports []string, patterns ...string) {
 	t.Helper()
 	require.Len(t, reports, len(patterns), "%s", strings.Join(reports, ""))
 	for _, pattern := range patterns {
@@ -28,7 +28,7 @@ func requireReports(t *gotesting.T, reports []string, patterns ...string) {
 	}
 }
 
-func TestEachFailingTestIsReported(t *gotesting.T) {
+func TestEachFailingTestIsReported(t *testing.T) {
 	reports, summary := testMixed(t, 1, "--seeds", "1-60", "--env", "CASE=seeds")
 	for _, message := range []string{"heads", "one in eight", "each time", "a rare row"} {
 		assert.Contains(t, strings.Join(reports, ""), message)
@@ -46,7 +46,7 @@ func TestEachFailingTestIsReported(t *gotesting.T) {
 	}
 }
 
-func TestAssertionsFailTheirTests(t *gotesting.T) {
+func TestAssertionsFailTheirTests(t *testing.T) {
 	reports, _ := testMixed(t, 1, "--env", "CASE=assert")
 	const owes = ` +assertion failed: Always "nobody owes anything" at mixed_test\.go:\d+, in mixed\.withdraw: `
 	requireReports(t, reports,
@@ -63,7 +63,7 @@ func TestAssertionsFailTheirTests(t *gotesting.T) {
 	requireReports(t, reports, `the program violated an assertion outside all tests  seed=1\n +assertion failed: Always "the setup works"`)
 }
 
-func TestUnmetAssertionsAreListed(t *gotesting.T) {
+func TestUnmetAssertionsAreListed(t *testing.T) {
 	_, summary := testMixed(t, 0)
 	assert.Regexp(t, `^ok .*
       assertion Sometimes "somebody is rich" never held
@@ -72,7 +72,7 @@ func TestUnmetAssertionsAreListed(t *gotesting.T) {
 $`, summary)
 }
 
-func TestCrashesSpareBystanders(t *gotesting.T) {
+func TestCrashesSpareBystanders(t *testing.T) {
 	for name, pattern := range map[string]string{
 		"panic":           `TestSleeper .*\npanic: oops`,
 		"goroutine panic": `TestSleeper .*\npanic: oops`,
