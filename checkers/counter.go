@@ -65,7 +65,7 @@ func Counter(ops []*sim.Op) Result {
 		}
 		if r := c.check(); r.Verdict == Invalid {
 			r.Property = property
-			return r
+			return withFailures(r, effectiveFailures(ops, r.Ops, counterKey, func(ops []*sim.Op) bool { return Counter(ops).Verdict == Valid }))
 		}
 		result = Result{Verdict: Valid, Property: property}
 	}
@@ -77,12 +77,7 @@ func Counter(ops []*sim.Op) Result {
 // what may have been added by then.
 func LateCounter(ops []*sim.Op, final func(op *sim.Op) bool) Result {
 	property := `always "a counter counts each add once, in the end"`
-	return byKey(property, "no total has a known outcome", ops, func(input any) string {
-		if o, ok := input.(Add); ok {
-			return o.Key
-		}
-		return input.(Total).Key
-	}, func(ops []*sim.Op) Result {
+	r := byKey(property, "no total has a known outcome", ops, counterKey, func(ops []*sim.Op) Result {
 		result := Result{}
 		for _, op := range ops {
 			if _, ok := op.Input.(Total); !ok || op.Outcome != sim.OK {
@@ -94,6 +89,19 @@ func LateCounter(ops []*sim.Op, final func(op *sim.Op) bool) Result {
 		}
 		return result
 	})
+	if r.Verdict != Invalid {
+		return r
+	}
+	return withFailures(r, effectiveFailures(ops, r.Ops, counterKey, func(ops []*sim.Op) bool {
+		return lateTotal(ops, r.Ops[0], final(r.Ops[0])).Verdict == Valid
+	}))
+}
+
+func counterKey(input any) string {
+	if o, ok := input.(Add); ok {
+		return o.Key
+	}
+	return input.(Total).Key
 }
 
 // lateTotal judges one Total.

@@ -88,7 +88,7 @@ func Linearizable(m Model, ops []*sim.Op) Result {
 		if p.known == 0 {
 			continue
 		}
-		r := p.check(&m)
+		r := p.check(&m, ops)
 		if !judged || result.Verdict.Join(r.Verdict) != result.Verdict {
 			result = r
 		}
@@ -178,12 +178,22 @@ func partition(m *Model, ops []*sim.Op) []*part {
 	return parts
 }
 
-func (p *part) check(m *Model) Result {
+// check judges a partition of a history, and explains a violation.
+func (p *part) check(m *Model, history []*sim.Op) Result {
 	f := p.judge(m)
-	if f.Verdict == Invalid && f.search != nil {
-		f.Detail, f.Shown = p.explain(f.search), f.search.shown()
+	if f.Verdict != Invalid {
+		return f.Result
 	}
-	return f.Result
+	if f.search != nil {
+		f.Shown = f.search.shown()
+	}
+	effective := effectiveFailures(history, f.Witnesses(), m.Key, func(ops []*sim.Op) bool {
+		return partition(m, ops)[0].judge(m).Verdict == Valid
+	})
+	if f.search != nil {
+		f.Detail = p.explain(f.search, effective...)
+	}
+	return withFailures(f.Result, effective)
 }
 
 // judged is a partition's result, and what it comes from. Of an invalid one that was searched Detail and Shown are

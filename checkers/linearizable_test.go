@@ -3,6 +3,7 @@ package checkers
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -390,5 +391,53 @@ func BenchmarkKV(b *testing.B) {
 				b.ReportMetric(float64(steps)/float64(n*c.ops), "steps/historyop")
 			})
 		}
+	}
+}
+
+func TestFailedOperationsThatTookEffect(t *testing.T) {
+	kv := func(ops []*sim.Op) Result { return Linearizable(KVModel(), ops) }
+	late := func(ops []*sim.Op) Result { return LateCounter(ops, func(*sim.Op) bool { return true }) }
+	const adds = "1-2 n1 add c 1\n3-4 n2 add c 1 fail\n5-6 n2 add other 1 fail\n7-8 n1 total c -> 2"
+	// between has operations on x from step 10 to step 10+2n.
+	between := func(n int) (text string) {
+		for i := range n {
+			text += fmt.Sprintf("%d-%d n1 put x w%d\n", 10+2*i, 11+2*i, i)
+		}
+		return text
+	}
+	for _, c := range []struct {
+		name, history string
+		check         func([]*sim.Op) Result
+		effective     []uint64 // by their invocations
+		row           string
+	}{
+		{"put", "1-2 n1 put x a\n3-4 n2 put x b fail\n5-6 n2 put x c fail\n7-8 n1 get x -> b", kv, []uint64{3}, `x +3–4 +n2 +put x "b" \(fail\)`},
+		{"delete", "1-2 n1 put x a\n3-4 n2 delete x fail\n5-6 n2 put x c fail\n7-8 n1 get x -> _", kv, []uint64{3}, `x +3–4 +n2 +delete x \(fail\)`},
+		{"two appends", "1-2 n2 append x a; fail\n3-4 n2 append x b; fail\n5-6 n2 append x c; fail\n7-8 n1 get x -> a;c;", kv, []uint64{1, 5}, `x +5–6`},
+		{"seen by a cas", "1-2 n2 put x a fail\n3-4 n1 cas x a b -> swapped", kv, []uint64{1}, `x +1–2`},
+		{"before a later bug", "1-2 n2 put x a fail\n3-4 n1 get x -> a\n5-6 n1 get x -> ghost", kv, []uint64{1}, `x +1–2`},
+		{"above the table", "1-2 n2 put x a fail\n" + between(50) + "200-201 n1 get x -> a", kv, []uint64{1}, `x +1–2`},
+		{"without a search", "1-2 n2 put x a fail\n" + between(longPart) + "9000-9001 n1 get x -> a", kv, []uint64{1}, ""},
+		{"counter", adds, Counter, []uint64{3}, ""},
+		{"late counter", adds, late, []uint64{3}, ""},
+		{"stale read", "1-2 n1 put x a\n3-4 n1 put x b\n5-6 n2 put x c fail\n7-8 n1 get x -> a", kv, nil, ""},
+		{"another key", "1-2 n2 put y a fail\n3-4 n1 get x -> a", kv, nil, ""},
+		{"after the read", "1-2 n1 get x -> a\n3-4 n2 put x a fail", kv, nil, ""},
+		{"unknown to the model", "1-2 n2 delete x fail\n3-4 n1 get x -> a", func(ops []*sim.Op) Result { return Linearizable(RegisterModel(), ops) }, nil, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := c.check(history(t, c.history))
+			require.Equal(t, Invalid, r.Verdict)
+			var effective []uint64
+			for _, op := range r.Witnesses() {
+				if op.Outcome == sim.Fail {
+					effective = append(effective, op.Call)
+					assert.Contains(t, r.Ops, op)
+					assert.Regexp(t, `^[^\n]*`+regexp.QuoteMeta(told(op))+`[^\n]*, reported as failed,`, r.Detail)
+				}
+			}
+			assert.Equal(t, c.effective, effective, r.Detail)
+			assert.Regexp(t, c.row, r.Detail)
+		})
 	}
 }

@@ -2,6 +2,7 @@ package checkers
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -28,8 +29,9 @@ func (s *search) shown() []*sim.Op {
 	return []*sim.Op{last, c.op}
 }
 
-// explain says why no order exists: the longest one that does, and the operation that fits nowhere after it.
-func (p *part) explain(s *search) string {
+// explain says why no order exists: the longest one that does, and the operation that fits nowhere after it. The table also
+// has the given failed operations, which are in order of invocation.
+func (p *part) explain(s *search, failed ...*sim.Op) string {
 	longest := s.longest()
 	place := make(map[int]int, len(longest)) // by call: its place in the order, from 1
 	state := s.model.Init
@@ -45,8 +47,15 @@ func (p *part) explain(s *search) string {
 		p.label(), describe(c), c.op.Client, len(longest), state)
 	later := 0
 	rows := [][]string{{"order", "steps", "client", "operation"}}
+	addFailed := func(before uint64) {
+		for ; len(failed) > 0 && failed[0].Call < before; failed = failed[1:] {
+			d := &call{op: failed[0], from: failed[0].Call, output: Unseen{}}
+			rows = append(rows, []string{failedRow, interval(d), d.op.Client.String(), describe(d)})
+		}
+	}
 	for i := range s.calls {
 		d := &s.calls[i]
+		addFailed(d.from)
 		if d.from > c.ret {
 			later++
 			continue
@@ -59,15 +68,118 @@ func (p *part) explain(s *search) string {
 		}
 		rows = append(rows, []string{order, interval(d), d.op.Client.String(), describe(d)})
 	}
+	addFailed(forever)
 	if skip := len(rows) - 1 - explained; skip > 0 {
-		fmt.Fprintf(&b, "\n  (the first %d are left out)", skip)
-		rows = append(rows[:1], rows[1+skip:]...)
+		kept := slices.DeleteFunc(slices.Clone(rows[1:1+skip]), func(row []string) bool { return row[0] != failedRow })
+		fmt.Fprintf(&b, "\n  (the first %d are left out)", skip-len(kept))
+		rows = slices.Concat(rows[:1], kept, rows[1+skip:])
 	}
 	table(&b, rows)
 	if later > 0 {
 		fmt.Fprintf(&b, "\n  and %d invoked later", later)
 	}
 	return b.String()
+}
+
+// failedRow marks an operation that was reported as failed.
+const failedRow = "x"
+
+// mostSuspects bounds the failed operations that are tried as the cause of a violation: each costs a check.
+const mostSuspects = 16
+
+// effectiveFailures finds operations that were reported as failed and yet explain a violation: if they had taken effect, the
+// history of the witnesses' key would be valid up to the last witness. None of them can be spared. It is nil if there are none.
+func effectiveFailures(history, shown []*sim.Op, key func(input any) string, valid func(ops []*sim.Op) bool) []*sim.Op {
+	var last *sim.Op
+	for _, op := range shown {
+		if op.Outcome == sim.OK && (last == nil || op.Return > last.Return) {
+			last = op
+		}
+	}
+	if last == nil || !slices.ContainsFunc(history, func(op *sim.Op) bool { return op.Outcome == sim.Fail }) {
+		return nil
+	}
+	// Checks ignore failed operations, so a model need not know their inputs. The verdict stands without this hint.
+	defer func() { _ = recover() }()
+	history = slices.DeleteFunc(slices.Clone(history), func(op *sim.Op) bool {
+		return op.Call > last.Return || key != nil && key(op.Input) != key(last.Input)
+	})
+	fits := func(failed []*sim.Op) bool { return valid(reopened(history, failed, last.Return)) }
+	suspects := suspectFailures(history, last)
+	switch {
+	case len(suspects) == 0:
+		return nil
+	case fits(suspects[:1]):
+		suspects = suspects[:1]
+	case len(suspects) == 1 || !fits(suspects):
+		return nil
+	}
+	for i := len(suspects) - 1; i >= 0; i-- {
+		if fewer := slices.Delete(slices.Clone(suspects), i, i+1); fits(fewer) {
+			suspects = fewer
+		}
+	}
+	return witnesses(suspects...)
+}
+
+// suspectFailures are failed operations that may explain a witness, the likeliest first: those that write what it found, and then
+// the latest.
+func suspectFailures(history []*sim.Op, witness *sim.Op) []*sim.Op {
+	found, _ := read(&call{input: witness.Input, output: witness.Output})
+	var matching, others []*sim.Op
+	for _, op := range slices.Backward(history) {
+		if op.Outcome != sim.Fail {
+			continue
+		}
+		switch op.Input.(type) {
+		case Get, Total:
+			continue
+		}
+		if text, writes := written(&call{input: op.Input}); writes && found.Found && strings.Contains(found.Text, text) {
+			matching = append(matching, op)
+		} else {
+			others = append(others, op)
+		}
+	}
+	all := slices.Concat(matching, others)
+	return all[:min(len(all), mostSuspects)]
+}
+
+// reopened is a history as it was known at a step, if the outcome of some failed operations is unknown. Other failures are left out.
+func reopened(history, failed []*sim.Op, step uint64) (ops []*sim.Op) {
+	for _, op := range history {
+		switch {
+		case op.Outcome == sim.Fail && !slices.Contains(failed, op):
+			continue
+		case op.Outcome == sim.Fail || op.Outcome == sim.OK && op.Return > step:
+			open := *op
+			open.Outcome, open.Output = sim.Info, nil
+			op = &open
+		}
+		ops = append(ops, op)
+	}
+	return ops
+}
+
+// withFailures adds failed operations that explain a violation to its witnesses and to its first line.
+func withFailures(r Result, failed []*sim.Op) Result {
+	if len(failed) == 0 {
+		return r
+	}
+	r.Shown = witnesses(slices.Concat(r.Witnesses(), failed)...)
+	r.Ops = witnesses(slices.Concat(r.Ops, failed)...)
+	const most = 3
+	var list []string
+	for _, op := range failed[:min(len(failed), most)] {
+		list = append(list, told(op))
+	}
+	if more := len(failed) - most; more > 0 {
+		list = append(list, fmt.Sprintf("%d more", more))
+	}
+	headline, _, _ := strings.Cut(r.Detail, "\n")
+	r.Detail = fmt.Sprintf("%s; it would fit if %s, reported as failed, had taken effect%s",
+		headline, strings.Join(list, " and "), r.Detail[len(headline):])
+	return r
 }
 
 func describe(c *call) string {
@@ -84,7 +196,7 @@ func describe(c *call) string {
 }
 
 func interval(c *call) string {
-	if c.op.Outcome != sim.OK {
+	if c.op.Outcome != sim.OK && c.op.Outcome != sim.Fail {
 		return strconv.FormatUint(c.from, 10) + "…"
 	}
 	return strconv.FormatUint(c.from, 10) + "–" + strconv.FormatUint(c.op.Return, 10)

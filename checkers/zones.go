@@ -133,7 +133,7 @@ func told(op *sim.Op) string {
 		text += fmt.Sprintf(" → %v", op.Output)
 	}
 	steps := strconv.FormatUint(op.Call, 10) + "…"
-	if op.Outcome == sim.OK {
+	if op.Outcome == sim.OK || op.Outcome == sim.Fail {
 		steps = strconv.FormatUint(op.Call, 10) + "–" + strconv.FormatUint(op.Return, 10)
 	}
 	return fmt.Sprintf("%s of %v (steps %s)", text, op.Client, steps)
