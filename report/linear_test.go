@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
@@ -158,4 +159,27 @@ func TestWitnessesAreMarked(t *testing.T) {
 	p.key(kb.Home)
 	p.key("v")
 	require.Equal(t, h.Steps, p.selected(), "without one, the end")
+}
+
+func TestVerdictOfAHistory(t *testing.T) {
+	p := newTab(t, "light")
+	s := haunted(t)
+	s.Judge, s.Linear = func(r *harness.Run) {
+		ops := r.World.History()
+		first := ops[slices.IndexFunc(ops, func(op *sim.Op) bool { return op.Outcome == sim.OK })]
+		r.Checks.Add("all is well", checkers.Result{Verdict: checkers.Invalid, Detail: "first line\nsecond line\n\tindented", Ops: []*sim.Op{first}})
+	}, nil
+	plan := s.Plan(7)
+	data := record(t, &s, plan, harness.Options{})
+	p.open(data, report.About{})
+	require.Equal(t, `always "all is well": first line`, p.text("#verdict"))
+	require.Equal(t, "first line\nsecond line\n\tindented", eval[string](p, `document.querySelector("#pane0 .detail").textContent`))
+
+	seen := time.Duration(all(t, opened(t, data))[p.selected()-1].At)
+	var later []bool
+	for _, f := range plan.Faults {
+		later = append(later, f.At > seen)
+	}
+	require.Contains(t, later, true)
+	require.Equal(t, later, eval[[]bool](p, `[...document.querySelectorAll("#pane0 .faults li")].map(e => e.textContent.endsWith("(after the violation)"))`))
 }

@@ -4,7 +4,7 @@ import {Asked} from "./asked.js";
 import {Run, violated} from "./run.js";
 import {View} from "./view.js";
 import {pacer} from "./tasks.js";
-import {el, shown, clip} from "./text.js";
+import {el, shown, clip, headline} from "./text.js";
 import {mount as mountDiagram} from "./diagram.js";
 import {mount as mountOverview} from "./overview.js";
 import {mount as mountToolbar} from "./toolbar.js";
@@ -123,8 +123,8 @@ function title(h, about) {
 	const verdict = $("verdict"), missing = about.missing?.map(f => `${f.number}  ${f.fault}`).join(", ");
 	$("title").replaceChildren(shown(h.scenario || "a run", 80), " ", el("small", {}, "seed " + shown(h.seed, 30) + (missing ? `, with and without ${clip(missing, 80)}` : "")));
 	if (about.sides) return; // each run says its own
-	verdict.textContent = shown(h.property ? `${violated(h) ? "" : "undecided: "}${h.property}: ${clip(h.detail ?? "", 600)}` : h.verdict || "", 900);
-	verdict.title = shown(h.verdict || "", 600);
+	verdict.textContent = shown(h.property ? `${violated(h) ? "" : "undecided: "}${h.property}: ${clip(headline(h.detail ?? ""), 600)}` : headline(h.verdict ?? ""), 900);
+	verdict.title = shown(headline(h.verdict ?? ""), 600);
 	verdict.className = h.property ? "bad" : h.verdict === "valid" ? "good" : "";
 }
 

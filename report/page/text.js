@@ -61,8 +61,11 @@ export function clean(text) {
 	});
 }
 
-// lines is clean, but for line ends.
-export function lines(text) { return String(text).split(/\r?\n/).map(clean).join("\n"); }
+// lines is clean, but for line ends and tabs, by which stacks are indented.
+export function lines(text) { return String(text).split(/\r?\n/).map(line => line.split("\t").map(clean).join("\t")).join("\n"); }
+
+// headline is the first line of a text that has something in it, with spaces for tabs.
+export function headline(text) { return String(text).trim().split(/[\r\n]/, 1)[0].replaceAll("\t", " "); }
 
 // clip shortens a text.
 export function clip(text, most) {

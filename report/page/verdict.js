@@ -43,11 +43,23 @@ function detail(text) {
 		rest === "" ? "" : el("details", {}, el("summary", {}, `${grouped(rest.length)} more characters`), el("pre", {class: "detail"}, lines(rest)))];
 }
 
-// faults lists those of the plan; each leads to its band in the diagram.
+// faults lists those of the plan; each leads to its band in the diagram. Those that are due after the violation say so.
 function faults(view) {
-	return el("ol", {class: "faults"}, ...view.run.faults.map((f, k) => el("li", {},
+	const {run} = view, items = run.faults.map((f, k) => el("li", {},
 		el("button", {type: "button", class: "link", click: () => view.chooseFault(k)}, time(f.at)), " ", shown(`${f.kind} ${f.said}`, 300),
-		f.until === f.at ? "" : Number.isFinite(f.until) ? `, for ${span(f.until - f.at)}` : ", for ever")));
+		f.until === f.at ? "" : Number.isFinite(f.until) ? `, for ${span(f.until - f.at)}` : ", for ever"));
+	const markLater = () => {
+		if (!run.complete || !run.violation || !violated(view.trace.header)) return;
+		const last = Math.max(run.culprit(), ...run.witnesses().map(op => op.to)), at = view.trace.columns.at[last];
+		for (const [k, item] of items.entries()) {
+			if (run.faults[k].at <= at || item.classList.contains("quiet")) continue;
+			item.classList.add("quiet");
+			item.append(" (after the violation)");
+		}
+	};
+	view.on("progress", markLater);
+	markLater();
+	return el("ol", {class: "faults"}, ...items);
 }
 
 // commands are lines to type, each with a button that copies it.
