@@ -2,6 +2,7 @@ package harness
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,7 +11,6 @@ import (
 	"unicode"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -21,8 +21,6 @@ type Failure struct {
 	First, Again Result
 	Divergence   *Divergence // nil if both runs, and a third, were the same
 	Trace        []byte      // of the second run: a trace file
-
-	names map[sim.NodeID]string // see Scenario.Names
 }
 
 // Divergence says where runs of one plan came apart: a determinism failure, which makes all else they say worthless.
@@ -44,7 +42,7 @@ func (d *Divergence) String() string {
 
 // Confirm runs a failed run's plan again, twice, and tells whether they were the same run.
 func (s *Scenario) Confirm(first *Result) (*Failure, error) {
-	f := &Failure{First: *first, names: s.ownNames(first.Plan)}
+	f := &Failure{First: *first}
 	o := Options{MaxSteps: first.maxSteps}
 	if first.Stopped {
 		o.UntilStep = first.Steps
@@ -112,8 +110,10 @@ func (s *Scenario) record(p nemesis.Plan, o Options, w io.Writer, h *hashing) (*
 	outcome := trace.Outcome{
 		Virtual: r.Virtual, Hash: r.Hash, DeepHash: r.DeepHash, Verdict: r.Line(), Property: r.Property, Detail: r.Detail, Step: r.Step, Node: r.Node,
 	}
-	for _, op := range r.Ops[:min(len(r.Ops), mostShown)] {
-		outcome.Ops = append(outcome.Ops, op.Call)
+	for i, op := range r.Ops {
+		if i < mostShown-1 || i == len(r.Ops)-1 { // the last one tells readers when the violation is complete
+			outcome.Ops = append(outcome.Ops, op.Call)
+		}
 	}
 	return &r, rec.Close(outcome)
 }
@@ -262,11 +262,14 @@ func (f *Failure) Write(w io.Writer, again string) error {
 			return err
 		}
 	}
-	if faults := f.faults(); faults != "" {
-		h := trace.Header{Names: f.names}
-		fmt.Fprintf(w, "  faults so far: %s\n", h.Renamed(faults))
+	faults, err := f.faults()
+	if err != nil {
+		return err
 	}
-	_, err := fmt.Fprintf(w, "  again: %s\n", again)
+	if faults != "" {
+		fmt.Fprintf(w, "  faults so far: %s\n", faults)
+	}
+	_, err = fmt.Fprintf(w, "  again: %s\n", again)
 	return err
 }
 
@@ -332,23 +335,53 @@ func past(file *trace.Reader, step uint64, n int) ([]trace.Step, error) {
 	return last, nil
 }
 
-// faults lists the faults that struck before the end of the run.
-func (f *Failure) faults() string {
-	end := f.Again.Virtual
-	if f.Again.Step > 0 {
-		end = f.Again.At
+// A failure lists the latestFaults before the violation. It adds earlier ones that overlap the violation, up to mostFaults in all.
+const latestFaults, mostFaults = 12, 40
+
+// faults lists the faults that took effect before the violation, with the times at which they did.
+func (f *Failure) faults() (string, error) {
+	if len(f.Trace) == 0 {
+		return "", nil
 	}
+	file, err := trace.Open(bytes.NewReader(f.Trace), int64(len(f.Trace)))
+	if err != nil {
+		return "", err
+	}
+	marks, err := marksOf(file, &f.Again.Plan)
+	if err != nil {
+		return "", err
+	}
+	from, to := f.Again.violationSteps()
+	marks = slices.DeleteFunc(marks, func(m checkers.Mark) bool { return m.Row != faultRow || m.From.Step > to })
+	slices.SortStableFunc(marks, func(a, b checkers.Mark) int { return cmp.Compare(b.From.Step, a.From.Step) })
 	var list []string
-	for _, e := range f.Again.Plan.Faults {
-		if clock.Time(e.At) <= end {
-			list = append(list, fmt.Sprintf("%s %s", clock.Time(e.At), e.Fault))
+	for i, m := range marks {
+		if i < latestFaults || m.To.Step >= from && len(list) < mostFaults {
+			list = append(list, fmt.Sprintf("%s %s", m.From.At, m.Text))
 		}
 	}
-	const most = 12
-	if n := len(list) - most; n > 0 {
-		list = append([]string{fmt.Sprintf("(%d more)", n)}, list[n:]...)
+	if n := len(marks) - len(list); n > 0 {
+		list = append(list, fmt.Sprintf("(%d earlier)", n))
 	}
-	return strings.Join(list, "   ")
+	slices.Reverse(list)
+	return Printable(strings.Join(list, "   ")), nil
+}
+
+// violationSteps are the first and the last step of the violation. One that is found after the run lasts as long as the
+// operations that show it; without such operations it is at the end of the run.
+func (r *Result) violationSteps() (from, to uint64) {
+	if r.Step > 0 || len(r.Ops) == 0 {
+		step := cmp.Or(r.Step, r.Steps)
+		return step, step
+	}
+	from = r.Steps
+	for _, op := range r.Ops {
+		from, to = min(from, op.Call), max(to, op.Call)
+		if op.Outcome == sim.OK || op.Outcome == sim.Fail { // a timeout shows nothing
+			to = max(to, op.Return)
+		}
+	}
+	return from, to
 }
 
 // handlerStack cuts a panic's stack to the handler, Build or Judge: from the panic down to the engine.

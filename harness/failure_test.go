@@ -2,6 +2,7 @@ package harness_test
 
 import (
 	"bytes"
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -280,4 +281,42 @@ func (g *greeter) Receive(env sim.Env, from sim.NodeID, _ sim.Message) {
 		g.seen = append(slices.Clip(g.seen), from)
 	}
 	env.Emit(greeted{from, g.seen})
+}
+
+func TestFaultsSoFar(t *testing.T) {
+	node := func(id sim.NodeID) nemesis.Target { return nemesis.Target{Node: id} }
+	pause := func(at, until time.Duration) nemesis.Event {
+		return nemesis.Event{At: at, Until: until, Fault: nemesis.Pause{Target: node(3)}}
+	}
+	pauses := func(from time.Duration, n int) (list []nemesis.Event) {
+		for i := range time.Duration(n) {
+			list = append(list, pause(from+2*i*ms, from+(2*i+1)*ms))
+		}
+		return list
+	}
+	// The register's stale read, which is found after the run, ends at 0.108s. The write before it begins at 0.100s.
+	s := register("toy/register", 0)
+	listed := func(faults ...nemesis.Event) string {
+		faults = append(faults, nemesis.Event{At: 99 * ms, Until: time.Second, Fault: nemesis.Partition{Groups: [][]sim.NodeID{{1}, {2}}}})
+		slices.SortStableFunc(faults, func(a, b nemesis.Event) int { return cmp.Compare(a.At, b.At) })
+		text := failureText(t, confirm(t, s, toyPlan(s, 1, faults...)))
+		return regexp.MustCompile(`faults so far: (.*)`).FindStringSubmatch(text)[1]
+	}
+	const partition = "0.099s Partition{n1|n2}"
+
+	require.Equal(t, "0.010s Pause{n3}   "+partition, listed(append(pauses(200*ms, 20), pause(10*ms, 20*ms))...),
+		"later faults neither show nor hide earlier ones")
+	require.Equal(t, partition, listed(
+		nemesis.Event{At: 10 * ms, Fault: nemesis.Restart{Node: 1}},
+		nemesis.Event{At: 10 * ms, Until: 50 * ms, Fault: nemesis.Crash{Target: nemesis.Target{Role: "leader"}}},
+		nemesis.Event{At: 10 * ms, Until: time.Second, On: nemesis.Trigger{Fact: "Never"}, Fault: nemesis.Pause{Target: node(3)}},
+		nemesis.Event{At: 10 * ms, Until: time.Second, Fault: nemesis.Crash{Target: node(3), Sync: sim.InsideSync}},
+	), "faults that did nothing, or still wait")
+	require.Equal(t, "0.040s Crash{n3 inside sync}   "+partition,
+		listed(nemesis.Event{At: 10 * ms, Until: 50 * ms, Fault: nemesis.Crash{Target: node(3), Sync: sim.InsideSync}}),
+		"the time of the crash, which comes at three quarters of its window without a sync")
+
+	drift := nemesis.Event{At: 5 * ms, Until: time.Second, Fault: nemesis.ClockDrift{Target: node(3), PPM: 1000}}
+	require.Regexp(t, `^\(9 earlier\)   0\.005s ClockDrift\S+ \S+   0\.028s Pause`, listed(append(pauses(10*ms, 20), drift)...),
+		"an old fault that is still in force")
 }

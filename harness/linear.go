@@ -84,6 +84,8 @@ type meanwhile struct {
 	says    []rule
 	instant []string // names of faults that are over at once
 	now     checkers.Moment
+	armed   []string        // faults that wait for a sync or an effect of their node
+	direct  checkers.Moment // of the latest fault that does not wait
 	open    []begun
 	marks   []checkers.Mark
 }
@@ -147,12 +149,14 @@ func (m *meanwhile) step(s *trace.Step) {
 	case sim.KindFault:
 		m.fault(s.Text)
 	case sim.KindCrash:
+		m.spring(node, false)
 		m.end(node + " is paused")
 		m.end(node + " leads")
 		m.begin(nodeRow, downColour, node+" is down", node+" is down", s.Text)
 	case sim.KindBoot:
 		m.end(node + " is down")
 	case sim.KindPause:
+		m.spring(node, true)
 		m.begin(nodeRow, pausedColour, node+" is paused", node+" is paused", s.Text)
 	case sim.KindResume:
 		m.end(node + " is paused")
@@ -173,16 +177,46 @@ func (m *meanwhile) step(s *trace.Step) {
 func (m *meanwhile) fault(text string) {
 	what, _, moot := strings.Cut(text, " is moot: ")
 	if struck, healed := strings.CutPrefix(what, "Healed "); healed {
+		if i := slices.Index(m.armed, struck); i >= 0 && !slices.ContainsFunc(m.open, func(b begun) bool { return b.name == struck }) {
+			m.armed = slices.Delete(m.armed, i, i+1)
+		}
 		m.end(struck)
 		return
 	}
 	if moot {
 		return
 	}
+	if trap.MatchString(text) {
+		m.armed = append(m.armed, text)
+		return
+	}
+	m.direct = m.now
 	m.begin(faultRow, faultColour, text, text, text)
 	if slices.Contains(m.instant, faultName(text)) {
 		m.end(text)
 	}
+}
+
+// trap matches a crash or a pause that waits for a sync or an effect. The group is its target: a node, a role, or all.
+var trap = regexp.MustCompile(`^\w+\{(.+) (?:(?:before|inside|after) sync|before effect \d+)\}$`)
+
+// nodeName tells the name of a node from a role.
+var nodeName = regexp.MustCompile(`^[a-z]\d+$`)
+
+// spring begins the armed faults that a crash or a pause of a node carries out.
+func (m *meanwhile) spring(node string, pause bool) {
+	m.armed = slices.DeleteFunc(m.armed, func(text string) bool {
+		target := trap.FindStringSubmatch(text)[1]
+		if target != node && nodeName.MatchString(target) || pause != (faultName(text) == "Pause") {
+			return false
+		}
+		// Another fault may get there first. The disk is damaged all the same, by whichever crash comes next.
+		if m.direct.Step+1 == m.now.Step && m.direct.At == m.now.At && nemesis.TellingOf(text) != nemesis.TellDamage {
+			return false
+		}
+		m.begin(faultRow, faultColour, text, text, text)
+		return true
+	})
 }
 
 func (m *meanwhile) begin(row, colour, name, text, details string) {

@@ -114,7 +114,15 @@ func TestLinearPage(t *testing.T) {
 	require.Greater(t, len(leads), 1)
 	require.Greater(t, len(faults), 10)
 	require.Equal(t, leads, count(rows["leaders"]))
-	require.Equal(t, faults, count(rows["faults"]))
+	drawn := count(rows["faults"])
+	for text, n := range faults { // but for a fault that waited for its node in vain
+		if strings.Contains(text, " sync}") || strings.Contains(text, " before effect ") {
+			require.LessOrEqual(t, drawn[text], n, text)
+			delete(drawn, text)
+			delete(faults, text)
+		}
+	}
+	require.Equal(t, faults, drawn)
 	require.Len(t, rows["nodes"], downs+pauses)
 	require.Positive(t, downs)
 	require.Positive(t, pauses)
