@@ -527,7 +527,8 @@ func TestCounter(t *testing.T) {
 			require.Equal(t, c.verdict, r.Verdict, "%v", r)
 			require.Contains(t, r.Detail, c.detail)
 			require.Equal(t, `always "a counter counts each add once"`, r.Property)
-			require.Equal(t, c.verdict == Invalid, len(r.Ops) == 1)
+			totals := slices.DeleteFunc(slices.Clone(r.Ops), func(op *sim.Op) bool { return op.Outcome == sim.Fail })
+			require.Equal(t, c.verdict == Invalid, len(totals) == 1)
 			require.Equal(t, r, Counter(history(t, c.history)))
 		})
 	}
