@@ -48,7 +48,8 @@ var rules = []rule{
 	{pkg: "histories", ours: "checkers sim clock internal/charset", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock internal/pulse"},          // never a model
 	{pkg: "harness/group", ours: "harness models/replicated checkers nemesis netsim trace sim clock"}, // any replicated log, and no protocol
-	{pkg: "scenarios/*", ours: "harness harness/group models/* checkers nemesis netsim disksim wal trace sim clock"},
+	{pkg: "internal/monitor", ours: "harness netsim sim"},
+	{pkg: "scenarios/*", ours: "harness harness/group models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor"},
 	{pkg: "scenarios", ours: "harness scenarios/*"},
 
 	{pkg: "live", ours: "sim clock"}, // the real world, for any model

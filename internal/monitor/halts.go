@@ -1,0 +1,41 @@
+package monitor
+
+import (
+	"fmt"
+
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// WatchHalts checks that a server halts only if its disk has reported an error or was damaged. Replication and the next reboot
+// hide a needless halt, and other checks skip a halted node, so nothing else would find it.
+//
+// isHalt recognizes the facts that report a halt, without their scopes. The cases of the property are the halts, and the
+// reboots in runs with faults.
+func WatchHalts(r *harness.Run, isHalt func(f sim.Fact) bool) {
+	justified := r.Checks.Always("a node halts only after a disk error")
+	incarnations := make([]uint32, r.Plan.Nodes+1)
+	r.World.Watch(func(s *sim.Step) {
+		if int(s.Node) > r.Plan.Nodes {
+			return
+		}
+		fact := s.Payload
+		for scoped, ok := fact.(sim.Scoped); ok; scoped, ok = fact.(sim.Scoped) {
+			fact = scoped.Inner
+		}
+		if isHalt(fact) {
+			disk := r.Disk(s.Node).Stats()
+			failed := disk.SyncErrors+disk.ReadErrors+disk.Refused+disk.ReadOnly > 0 || disk.Damaged()
+			justified.Check(failed, func() string { return fmt.Sprintf("%v halts, and its disk has had no error: %+v", s.Node, fact) })
+		} else if s.Incarnation > max(1, incarnations[s.Node]) && len(r.Plan.Faults) > 0 {
+			justified.Hold()
+		}
+		incarnations[s.Node] = s.Incarnation
+	})
+}
+
+// Is reports whether a fact has type T. It fits WatchHalts.
+func Is[T sim.Fact](f sim.Fact) bool {
+	_, ok := f.(T)
+	return ok
+}
