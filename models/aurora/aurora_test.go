@@ -23,6 +23,7 @@ func TestVolumesThatKeepTooLittle(t *testing.T) {
 		{func(v *Volume) { v.Zones = [][]sim.NodeID{{1, 2}, {3}, {5, 6}} }, "aurora: zone 2 has 1 storage nodes, and a group needs 2 there"},
 		{func(v *Volume) { v.Zones = [][]sim.NodeID{{1, 2}, {3, 4}, {5, 1}} }, "aurora: n1 is in two zones"},
 		{func(v *Volume) { v.Groups = 0 }, "aurora: a volume without a protection group keeps nothing"},
+		{func(v *Volume) { v.Limit = 1 }, "aurora: a limit of 1 leaves no room for a mini-transaction, which has 2 records"},
 		{func(v *Volume) { v.WriteQuorum = 7 }, "aurora: quorums of 7 and 3, where a group has 6 nodes"},
 		{func(v *Volume) { v.WriteQuorum = 3 }, "aurora: 3 nodes that are read may have nothing of what 3 of 6 have written"},
 		{func(v *Volume) { v.WriteQuorum, v.ReadQuorum = 3, 4 }, "aurora: two writes to 3 of 6 nodes may have no node in common"},

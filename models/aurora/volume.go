@@ -48,6 +48,8 @@ func (v *Volume) Check() error {
 		return fmt.Errorf("aurora: there are %d zones, and a group is in %d", len(v.Zones), copies/perZone)
 	case v.Groups < 1:
 		return errors.New("aurora: a volume without a protection group keeps nothing")
+	case v.Limit < 2:
+		return fmt.Errorf("aurora: a limit of %d leaves no room for a mini-transaction, which has 2 records", v.Limit)
 	case w < 1 || w > copies || r < 1 || r > copies:
 		return fmt.Errorf("aurora: quorums of %d and %d, where a group has %d nodes", w, r, copies)
 	case w+r <= copies:

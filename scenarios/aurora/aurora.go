@@ -2,6 +2,7 @@
 package aurora
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/aurora"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
@@ -56,6 +58,10 @@ func volumeOf(r *harness.Run) aurora.Volume {
 	v.Archive = v.Metadata + 1
 	d := sim.NewStream(r.Plan.Seed, "aurora config")
 	v.Limit = aurora.LSN(4 + 2*d.Below(3))
+	if i := slices.IndexFunc(r.Plan.Ops, func(op nemesis.Op) bool { return op.Kind == "limit" }); i >= 0 {
+		limit, _ := strconv.Atoi(r.Plan.Ops[i].Arg) // Fits has checked it
+		v.Limit = aurora.LSN(limit)
+	}
 	v.Beat *= time.Duration(1 + d.Below(3))
 	v.Gossip = v.Beat << (1 + d.Below(5)) // where it is slow, what a writer has left on a few nodes stays there for a while
 	return v
@@ -69,10 +75,7 @@ func scenario(name, doc string, bend func(v *aurora.Volume)) *harness.Scenario {
 			if p.Nodes != nodes {
 				return fmt.Errorf("nodes: a volume has %d, in three zones with three storage nodes and an instance each; not %d", nodes, p.Nodes)
 			}
-			return harness.ArgsAre(p, "a number from 1 to 60000", func(op nemesis.Op) bool {
-				ms, err := strconv.Atoi(op.Arg)
-				return op.Kind != "estrange" || err == nil && 1 <= ms && ms <= 60_000
-			})
+			return cmp.Or(checkArgs(p, "estrange", 1, 60_000), checkArgs(p, "limit", minLimit, 60_000))
 		},
 		Build:  func(r *harness.Run) { build(r, bend) },
 		Judge:  judge,
@@ -81,6 +84,14 @@ func scenario(name, doc string, bend func(v *aurora.Volume)) *harness.Scenario {
 			{Count: "ok", Least: 60}, {Count: "clients", Least: 3}, {Count: "recoveries", Least: 2}, {Count: "virtual ms", Least: 30_000},
 		},
 	}
+}
+
+// checkArgs requires that the argument of each operation of a kind is a number in a range.
+func checkArgs(p nemesis.Plan, kind string, least, most int) error {
+	return harness.ArgsAre(p, fmt.Sprintf("a number from %d to %d", least, most), func(op nemesis.Op) bool {
+		n, err := strconv.Atoi(op.Arg)
+		return op.Kind != kind || err == nil && least <= n && n <= most
+	})
 }
 
 func space(name string) nemesis.Space {
@@ -92,6 +103,8 @@ func space(name string) nemesis.Space {
 		{Kind: "get", Weight: 5, Key: true},
 		{Kind: "glance", Weight: 4, Key: true},
 		{Kind: "estrange", Weight: 2, Arg: awhile}, // instances do not hear each other, so that one takes over while another one goes on
+		// The first one sets Volume.Limit for the whole run. It is in the plan so that saved plans without it keep their limit.
+		{Kind: "limit", Weight: 1, Arg: drawLimit},
 	}
 	s.Roles = []string{"next author", "next heir"} // who writes, and who recovers and has told some nodes already
 	s.Facts = []string{"Recovering", "Recovered", "Locked", "Truncated", "Wrote"}
@@ -120,15 +133,20 @@ func awhile(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 	return strconv.Itoa(1 + below(100<<below(7)))
 }
 
+// minLimit is the smallest limit that leaves room for a mini-transaction.
+const minLimit = 2
+
+// drawLimit draws limits that writers reach. An odd one ends inside a mini-transaction.
+func drawLimit(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
+	return strconv.Itoa(minLimit + below(8))
+}
+
 // demonstration is a scenario in which nothing happens but these faults, and that instances do not hear each other.
 func demonstration(s *harness.Scenario, faults ...nemesis.FaultKind) *harness.Scenario {
 	s.Anomaly, s.Linear, s.Floors = `always "`+acknowledgedStays+`"`, nil, nil
-	s.Judge = func(r *harness.Run) { // whoever has only read has lost no write
-		if w := r.State.(*watch); w.history.Epoch > 0 {
-			w.stays.Hold()
-		}
-	}
+	s.Judge = nil
 	s.Space.Swarm, s.Space.Storms, s.Space.Faults = false, nemesis.Range[int]{}, faults
+	s.Space.OpKinds = slices.DeleteFunc(s.Space.OpKinds, func(k nemesis.OpKind) bool { return k.Kind == "limit" })
 	s.Facts = slices.DeleteFunc(s.Facts, func(fact string) bool { return fact == "Replaced" }) // no node is gone for so long
 	return s
 }
@@ -143,7 +161,7 @@ func build(r *harness.Run, bend func(v *aurora.Volume)) {
 	r.State = w
 	r.AddServers(func(id sim.NodeID) sim.Node {
 		if int(id) > nodes-instances {
-			return aurora.NewInstance(v)
+			return &instance{Instance: aurora.NewInstance(v), writers: w.writers, reads: w.reads}
 		}
 		return aurora.NewStorage(v)
 	})
@@ -151,7 +169,8 @@ func build(r *harness.Run, bend func(v *aurora.Volume)) {
 		(&client{run: r, watch: w, p: p, volume: aurora.NewClient(p, v), number: number}).work(ops)
 	})
 	r.AddBystander(func(sim.NodeID) sim.Node { return aurora.NewMetadata(v) })
-	r.AddBystander(func(sim.NodeID) sim.Node { return aurora.NewArchive(v) })
+	r.AddBystander(func(sim.NodeID) sim.Node { return w.backups })
+	monitor.Sends(r, w.onSend)
 	for _, op := range r.Plan.Ops {
 		if op.Kind == "estrange" {
 			r.World.At(clock.Time(op.At), func() { estrange(r, v, op) })
@@ -159,6 +178,8 @@ func build(r *harness.Run, bend func(v *aurora.Volume)) {
 	}
 	if r.Scenario.Anomaly == "" {
 		r.Liveness("clients are served once faults are over", served(r, idle))
+		w.awaitCopies()
+		monitor.WatchHalts(r, monitor.Is[aurora.Stopped])
 	}
 }
 

@@ -31,6 +31,14 @@ func TestPlansByHand(t *testing.T) {
 	require.NoError(t, volume.Check(p))
 	p.Ops = []nemesis.Op{{Kind: "estrange", Arg: "long"}}
 	require.EqualError(t, volume.Check(p), `ops[0].arg: "long" of estrange is not a number from 1 to 60000`)
+	p.Ops = []nemesis.Op{{Kind: "limit", Arg: "1"}}
+	require.EqualError(t, volume.Check(p), `ops[0].arg: "1" of limit is not a number from 2 to 60000`)
 	p.Nodes = 9
 	require.EqualError(t, volume.Check(p), "nodes: a volume has 12, in three zones with three storage nodes and an instance each; not 9")
+}
+
+// In this plan a zone is cut off while two other members of a group wait for gossip that comes every 9.6 s.
+func TestZoneOutageWithGapsIsNoViolation(t *testing.T) {
+	r := zones.RunSeed(376, harness.Options{})
+	require.Equal(t, checkers.Valid, r.Verdict, r.Line())
 }

@@ -57,7 +57,7 @@ func (c *client) do(kind, key, value string) bool {
 			return false
 		}
 		op.OK(checkers.Value{Text: value, Found: value != ""})
-		c.watch.read(value)
+		c.watch.read(key, value)
 	case "glance": // which may be old, and so is no operation of the history
 		row, index, err := c.volume.Glance(key, end)
 		if err != nil {
@@ -78,6 +78,9 @@ func (c *client) write(input any, key, value string, end time.Duration) bool {
 		op.Info()
 	default:
 		op.Fail()
+	}
+	if value != "" && !errors.Is(err, aurora.ErrUnsure) {
+		c.watch.checkAnswer(key, value, err == nil)
 	}
 	return err == nil
 }

@@ -3,6 +3,7 @@ package aurora
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
@@ -21,11 +22,20 @@ type watch struct {
 	writes  []aurora.Wrote
 	at      map[string]aurora.LSN // by value: where it was written
 	history *aurora.History       // of the last recovery that was finished
+	refused map[string]bool       // by value
 	acked   []aurora.LSN
 	seen    []aurora.LSN // by clients
+	// truncated tells that the history annuls a write. Without one, no record can come back.
+	truncated bool
+	gaps      map[time.Duration]bool // by the start of a fault: see watchGaps
 
-	stays, unseen, gone, whole, restored *checkers.Property
-	found, missing                       func()
+	writers *writers
+	stores  *stores
+	reads   *reads
+	backups *backups
+
+	stays, unseen, gone, whole, once *checkers.Property
+	found, missing                   func()
 }
 
 func watchVolume(r *harness.Run, v aurora.Volume) *watch {
@@ -34,15 +44,20 @@ func watchVolume(r *harness.Run, v aurora.Volume) *watch {
 		checks = checkers.NewSet(nil)
 	}
 	w := &watch{
-		run: r, volume: v, at: make(map[string]aurora.LSN), history: &aurora.History{},
-		stays:    r.Checks.Always(acknowledgedStays),
-		unseen:   checks.Always("nobody has seen what a recovery truncates"),
-		gone:     checks.Always("a record that was truncated never comes back"),
-		whole:    checks.Always("a replica shows a mini-transaction whole, or not at all"),
-		restored: checks.Always("a restored volume is as it was"),
-		found:    r.Situation("a read finds its key"),
-		missing:  r.Situation("a read finds no key"),
+		run: r, volume: v, at: make(map[string]aurora.LSN), history: &aurora.History{}, refused: make(map[string]bool),
+		stays:   r.Checks.Always(acknowledgedStays),
+		unseen:  checks.Always("nobody has seen what a recovery truncates"),
+		gone:    checks.Always("a record that was truncated never comes back"),
+		whole:   checks.Always("a replica shows a mini-transaction whole, or not at all"),
+		once:    checks.Always("a write is made once, and only if its client is not refused"),
+		found:   r.Situation("a read finds its key"),
+		missing: r.Situation("a read finds no key"),
 	}
+	w.writers = newWriters(checks, v)
+	w.writers.recovery = r.Checks.Always(hearsQuorum) // holds in demonstrations, and decides their runs without a write
+	w.stores = newStores(r, checks, w.writers)
+	w.reads = newReads(checks, w)
+	w.backups = newBackups(checks, w)
 	gossip := checks.Sometimes("a gap was filled by gossip")
 	interrupted := checks.Sometimes("a recovery was interrupted by another one")
 	dropped := checks.Sometimes("a truncation took back records that some nodes had")
@@ -73,12 +88,17 @@ func watchVolume(r *harness.Run, v aurora.Volume) *watch {
 			r.Contents.Add("recoveries", 1)
 			r.SetRole("writer", s.Node)
 			w.recovered(f.History)
+			w.writers.checkDurable(f.History.Epoch, endOf(f.History))
 		case aurora.Wrote:
 			r.SetRole("author", s.Node)
+			if f.Value != "" && (w.at[f.Value] != 0 || w.refused[f.Value]) {
+				w.once.Violatef("%v writes %s to %s, which was written before or refused", s.Node, f.Value, f.Key)
+			}
 			w.writes = append(w.writes, f)
 			w.at[f.Value] = f.At
 		case aurora.Acknowledged:
 			w.acknowledged(f)
+			w.writers.checkDurable(f.Epoch, f.At)
 		case aurora.Returned:
 			returned.Hold()
 		case aurora.Replaced:
@@ -93,12 +113,35 @@ func watchVolume(r *harness.Run, v aurora.Volume) *watch {
 	return w
 }
 
+// onSend checks a message as it leaves its node.
+func (w *watch) onSend(p *sim.Packet) {
+	w.writers.onSend(p)
+	w.stores.onSend(p)
+	w.reads.onSend(p)
+	if m, ok := p.Msg.(*aurora.Stage); ok {
+		w.backups.checkStage(p.From, m)
+	}
+}
+
+// valueAt is the value of a row, or of its index entry, at a durable point.
+func (w *watch) valueAt(key string, point aurora.LSN) string {
+	key = strings.TrimPrefix(key, "index/")
+	var latest aurora.Wrote
+	for _, f := range w.writes {
+		if f.At <= point && f.At > latest.At && f.Key == key && !w.history.Annuls(f.At) {
+			latest = f
+		}
+	}
+	return latest.Value
+}
+
 // recovered takes in which records count from now on.
 func (w *watch) recovered(h *aurora.History) {
 	if h.Epoch < w.history.Epoch { // one that is out by now, and does not know it
 		return
 	}
 	w.history = h
+	w.truncated = slices.ContainsFunc(w.writes, func(f aurora.Wrote) bool { return h.Annuls(f.At) })
 	if i := slices.IndexFunc(w.acked, h.Annuls); i >= 0 {
 		w.stays.Violatef("the writer of epoch %d has truncated record %d, which a client was told to be durable", h.Epoch, w.acked[i])
 		return
@@ -117,13 +160,25 @@ func (w *watch) recovered(h *aurora.History) {
 
 func (w *watch) acknowledged(f aurora.Acknowledged) {
 	w.acked = append(w.acked, f.At)
+	if f.Epoch >= w.history.Epoch && !w.history.Annuls(f.At) {
+		return // no later recovery to compare with yet
+	}
 	w.stays.Check(!w.history.Annuls(f.At), func() string {
 		return fmt.Sprintf("the writer of epoch %d tells a client that record %d is durable, which epoch %d has truncated", f.Epoch, f.At, w.history.Epoch)
 	})
 }
 
+// checkAnswer compares the definite answer to a put with the log. Each put has a value of its own.
+func (w *watch) checkAnswer(key, value string, done bool) {
+	at := w.at[value]
+	w.refused[value] = !done
+	w.once.Check(done && slices.Contains(w.acked, at) || !done && at == 0, func() string {
+		return fmt.Sprintf("a client is told that its write of %s to %s is done: %t; its record is %d", value, key, done, at)
+	})
+}
+
 // read takes in a value that a client was told.
-func (w *watch) read(value string) {
+func (w *watch) read(key, value string) {
 	if value == "" {
 		w.missing()
 		return
@@ -131,30 +186,35 @@ func (w *watch) read(value string) {
 	w.found()
 	at := w.at[value]
 	w.seen = append(w.seen, at)
+	if !w.truncated && !w.history.Annuls(at) {
+		return
+	}
 	w.gone.Check(!w.history.Annuls(at), func() string {
-		return fmt.Sprintf("a client reads %s of record %d, which epoch %d has truncated", value, at, w.history.Epoch)
+		return fmt.Sprintf("a client reads %s=%s of record %d, which epoch %d has truncated", key, value, at, w.history.Epoch)
 	})
 }
 
 // glance takes in what a replica has shown of a row and its index entry.
 func (w *watch) glance(key, row, index string) {
-	w.read(row)
+	w.read(key, row)
+	if row == "" && index == "" {
+		return
+	}
 	w.whole.Check(row == index, func() string { return fmt.Sprintf("the row of %s is %q, and its index entry %q", key, row, index) })
 }
 
 // judge looks into the nodes when all is over.
 func judge(r *harness.Run) {
 	w := r.State.(*watch)
-	for id := range r.World.Nodes() {
-		switch node := r.World.Node(sim.NodeID(id + 1)).(type) {
-		case *aurora.Storage:
-			w.kept(sim.NodeID(id+1), node)
-		case *aurora.Archive:
-			for quarter := range 4 {
-				w.restore(node, clock.Time(r.Plan.Duration/4*time.Duration(quarter+1)))
-			}
+	for _, id := range r.Servers() {
+		if node, ok := r.World.Node(id).(*aurora.Storage); ok {
+			w.kept(id, node)
 		}
 	}
+	for quarter := range 4 {
+		w.backups.checkRestore(clock.Time(r.Plan.Duration / 4 * time.Duration(quarter+1)))
+	}
+	w.backups.checkRestore(r.World.Now())
 }
 
 // kept looks for truncated records on a node that should know better.
@@ -164,26 +224,12 @@ func (w *watch) kept(id sim.NodeID, node *aurora.Storage) {
 	}
 	for group := range w.volume.Groups {
 		for _, record := range node.Records(group) {
+			if !w.truncated && !w.history.Annuls(record.LSN) {
+				continue
+			}
 			w.gone.Check(!w.history.Annuls(record.LSN), func() string {
 				return fmt.Sprintf("%v has record %v, which epoch %d has truncated", id, record, w.history.Epoch)
 			})
 		}
-	}
-}
-
-// restore compares what the archive makes of a time with what was written up to there.
-func (w *watch) restore(archive *aurora.Archive, then clock.Time) {
-	pages, durable := archive.Restore(then)
-	want := make(map[string]aurora.Wrote)
-	for _, f := range w.writes {
-		if f.At <= durable && f.At >= want[f.Key].At && !w.history.Annuls(f.At) {
-			want[f.Key] = f
-		}
-	}
-	for _, key := range w.run.Scenario.Space.Keys {
-		row, index := pages[key], pages["index/"+key]
-		w.restored.Check(row == want[key].Value && index == row, func() string {
-			return fmt.Sprintf("as of %v, record %d, %s is %q and its index entry %q, where %q was written", then, durable, key, row, index, want[key].Value)
-		})
 	}
 }

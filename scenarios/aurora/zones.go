@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
@@ -80,6 +81,7 @@ func losingZones(s *harness.Scenario) *harness.Scenario {
 	s.Build = func(r *harness.Run) {
 		build(r)
 		r.Checks.Always(goesOn)
+		r.State.(*watch).watchGaps()
 	}
 	s.Judge = func(r *harness.Run) {
 		judgeAll(r)
@@ -93,6 +95,18 @@ const (
 	// settled is how long after the loss of a zone there is a writer again: after a recovery or two.
 	settled = 6 * time.Second
 )
+
+// watchGaps notes the faults during which a member waits for slow gossip. The writer does not resend durable records, so a node
+// with a gap counts towards no write quorum until then: together with the lost zone that is one failure too many.
+func (w *watch) watchGaps() {
+	w.gaps = make(map[time.Duration]bool)
+	if !w.gossipIsSlow() {
+		return
+	}
+	for _, e := range w.run.Plan.Faults {
+		w.run.World.At(clock.Time(e.At+settled), func() { w.gaps[e.At] = w.laggingMember(w.writers.durable) != "" })
+	}
+}
 
 // judgeOutages looks for operations while one zone has been gone for a while, and nothing else has failed: those that have their time must not
 // all fail.
@@ -113,6 +127,9 @@ func judgeOutages(r *harness.Run) {
 			}
 		}
 		if asked < 3 || slices.ContainsFunc(r.Plan.Faults, func(other nemesis.Event) bool { return !alone(other) }) {
+			continue
+		}
+		if ok == 0 && r.State.(*watch).gaps[e.At] {
 			continue
 		}
 		served.Check(ok > 0, func() string {
