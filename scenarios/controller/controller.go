@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/controller"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
@@ -17,9 +18,9 @@ import (
 // Scenarios are those of the controllers.
 func Scenarios() []*harness.Scenario { return []*harness.Scenario{services, byName, byForce, onEvents} }
 
-var services = Scenario("controller/services",
+var services = scenario("controller/services",
 	"Services of pets and cattle are deployed, scaled, updated, rolled back and destroyed, by controllers whose views are old at times.",
-	controller.Standard)
+	controller.Standard, true)
 
 // The cluster is a third of API servers, two managers, and machines.
 const (
@@ -47,11 +48,16 @@ var pets = map[string]bool{"db": true, "mail": true}
 
 // Scenario judges controllers, which may be anybody's, under all faults. Each life of a manager gets new ones.
 func Scenario(name, doc string, controllers func() []controller.Controller) *harness.Scenario {
+	return scenario(name, doc, controllers, false)
+}
+
+// scenario also checks the rules of the standard controllers if standard is set. Other controllers may have other rules.
+func scenario(name, doc string, controllers func() []controller.Controller, standard bool) *harness.Scenario {
 	return &harness.Scenario{
 		Name: name, Doc: doc, Space: space(name), Tail: 12 * time.Second, Words: words,
 		Facts:  []string{"Started", "Ended", "Refused", "Listed"},
 		Fits:   fits,
-		Build:  func(r *harness.Run) { build(r, controllers) },
+		Build:  func(r *harness.Run) { build(r, controllers, standard) },
 		Floors: []harness.Floor{{Count: "ok", Least: 20}, {Count: "virtual ms", Least: 30_000}},
 	}
 }
@@ -103,12 +109,12 @@ func space(name string) nemesis.Space {
 }
 
 // build adds the cluster, its users, and the store, which does not fail.
-func build(r *harness.Run, controllers func() []controller.Controller) {
+func build(r *harness.Run, controllers func() []controller.Controller, standard bool) {
 	if err := fits(r.Plan); err != nil {
 		panic(err.Error()) // so that no plan shrinks to one that could not be run by hand
 	}
 	c := clusterOf(r)
-	w := watchServices(r, c)
+	w := watchServices(r, c, standard)
 	d := sim.NewStream(r.Plan.Seed, "controller config")
 	keep := 10 << d.Below(5)
 	r.AddServers(func(id sim.NodeID) sim.Node {
@@ -116,12 +122,13 @@ func build(r *harness.Run, controllers func() []controller.Controller) {
 		case place < 0:
 			return controller.NewServer(c.store, keep)
 		case place < managers:
-			return controller.NewManager(controller.Config{Servers: c.servers, Controllers: controllers(), Lease: lease})
+			return controller.NewManager(controller.Config{Servers: c.servers, Controllers: w.observe(id, controllers()), Lease: lease})
 		}
 		return controller.NewAgent(c.servers)
 	})
-	idle := r.SpawnClients(func(p *sim.Proc, _ int, ops []nemesis.Op) { use(r, p, c, ops) })
+	idle := r.SpawnClients(func(p *sim.Proc, _ int, ops []nemesis.Op) { w.use(p, ops) })
 	r.AddBystander(func(sim.NodeID) sim.Node { return controller.NewStore(keep) })
+	monitor.Sends(r, w.ledger.onSend)
 	w.await(idle)
 }
 
@@ -129,11 +136,13 @@ func build(r *harness.Run, controllers func() []controller.Controller) {
 const patience = 5 * time.Second
 
 // use is a user at work.
-func use(r *harness.Run, p *sim.Proc, c cluster, ops []nemesis.Op) {
-	client := controller.NewClient(p, c.servers)
-	for _, op := range r.Due(p, ops) {
+func (w *watch) use(p *sim.Proc, ops []nemesis.Op) {
+	client := controller.NewClient(p, w.cluster.servers)
+	for _, op := range w.run.Due(p, ops) {
 		operation := p.Op(change{op})
+		request := w.users.begin(p.ID(), change{op})
 		err := client.Change(op.Key, p.Elapsed()+patience, change{op}.apply)
+		w.users.end(request, err)
 		if err != nil {
 			operation.Info()
 		} else {

@@ -25,7 +25,12 @@ func (w *watch) await(idle func() bool) {
 		Nothing: r.Unanswered,
 	})
 	for at := r.QuietFrom().Add(calmAfter); at < r.Scenario.End(r.Plan); at = at.Add(time.Second) {
-		r.World.At(at, func() { w.settled = w.settled || idle() && w.missing() == "" })
+		r.World.At(at, func() {
+			if w.settled { // a second has passed without a change
+				w.calm.HoldFor(len(w.store().Objects().All(controller.ServiceKind)))
+			}
+			w.settled = w.settled || idle() && w.missing() == ""
+		})
 	}
 }
 

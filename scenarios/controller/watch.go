@@ -33,6 +33,11 @@ type watch struct {
 	beats    map[string]pulse                  // of machines
 	settled  bool                              // all was as desired, long after the last fault
 
+	ledger *ledger
+	users  *users
+	leases *leases
+	rules  *rules // nil unless the controllers are the standard ones
+
 	two, unused, stays, only, few, calm, well *checkers.Property
 	moved                                     *checkers.Property
 }
@@ -57,7 +62,7 @@ type life struct {
 	number uint32
 }
 
-func watchServices(r *harness.Run, c cluster) *watch {
+func watchServices(r *harness.Run, c cluster, standard bool) *watch {
 	all := r.Checks
 	if r.Scenario.Anomaly != "" { // where more goes wrong than it is about
 		all = checkers.NewSet(nil)
@@ -79,6 +84,10 @@ func watchServices(r *harness.Run, c cluster) *watch {
 		calm:   always("once all is as desired, nothing changes"),
 		well:   always("nobody stops a pet that is as desired"),
 		moved:  all.Sometimes("a pet moved to another machine"),
+	}
+	w.ledger, w.users, w.leases = newLedger(all, c.store), newUsers(r), newLeases(r, all)
+	if standard {
+		w.rules = newRules(all)
 	}
 	phases := make(map[controller.Phase]*checkers.Property)
 	for _, phase := range []controller.Phase{controller.Provisioning, controller.Running, controller.Scaling, controller.Updating,
@@ -107,6 +116,7 @@ func watchServices(r *harness.Run, c cluster) *watch {
 		case controller.Refused:
 			refused.Hold()
 		case controller.Listed:
+			w.ledger.checkForward(s.Node, f.From, f.To)
 			if f.From > 0 && f.To > f.From && slices.Contains(c.managers, s.Node) {
 				unseen.Hold()
 			}
@@ -136,11 +146,16 @@ func (w *watch) state(machine sim.NodeID, instance string) (controller.State, bo
 // started takes in that a machine runs an instance.
 func (w *watch) started(on sim.NodeID, f controller.Started) {
 	for _, machine := range w.cluster.machines {
-		_, runs := w.state(machine, f.Instance)
-		w.two.Check(!runs || machine == on, func() string { return fmt.Sprintf("%v starts %s, which runs on %v", on, f.Instance, machine) })
+		if _, runs := w.state(machine, f.Instance); runs && machine != on {
+			w.two.Violatef("%v starts %s, which runs on %v", on, f.Instance, machine)
+		}
+	}
+	if w.rules != nil {
+		w.rules.checkStart(on, f, w.store().Objects())
 	}
 	if home, ok := w.homes[f.Instance]; ok && home != on {
 		w.moved.Hold()
+		w.two.Hold()
 	}
 	w.homes[f.Instance] = on
 	w.run.SetRole("home", on)
@@ -164,12 +179,21 @@ func (w *watch) quits(instance string) {
 func (w *watch) written(f controller.Written) {
 	o := f.Object
 	user := int(f.By) > w.run.Plan.Nodes
-	if o.Kind != controller.MachineKind && o.Kind != controller.LeaseKind && !user {
-		w.calm.Check(!w.settled, func() string { return fmt.Sprint(f) })
+	before := w.ledger.current(o.Key)
+	w.ledger.record(f.Change, w.store().Objects())
+	if w.settled && o.Kind != controller.MachineKind && o.Kind != controller.LeaseKind && !user {
+		w.calm.Violatef("%v", f)
 	}
 	switch body := o.Body.(type) {
 	case controller.Service:
 		w.service(f, body, user)
+		if user {
+			w.users.checkWrite(f.Change, before)
+		} else if before == nil || before.Deleting != o.Deleting {
+			w.only.Violatef("%v, and is no user", f)
+		}
+	case controller.Lease:
+		w.leases.checkGrant(f.By)
 	case controller.Machine:
 		w.beat(o.Name)
 	case controller.Instance:
@@ -182,8 +206,6 @@ func (w *watch) written(f controller.Written) {
 	case controller.Volume:
 		if f.Gone {
 			w.deleted(o)
-		} else {
-			w.stays.Hold()
 		}
 		w.volumes[o.Name] = o.Version
 	}
@@ -208,7 +230,9 @@ func (w *watch) service(f controller.Written, now controller.Service, user bool)
 	}
 	before, after := h.now, now
 	before.Status, after.Status = controller.Status{}, controller.Status{}
-	w.only.Check(user || before == after, func() string { return fmt.Sprintf("%v has %+v become %+v", f.By, before, after) })
+	if !user {
+		w.only.Check(before == after, func() string { return fmt.Sprintf("%v has %+v become %+v", f.By, before, after) })
+	}
 	if h.since == 0 || h.now.Wanted() != now.Wanted() {
 		h.since = o.Version
 	}
