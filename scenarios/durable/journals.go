@@ -29,6 +29,7 @@ type journals struct {
 	fast        time.Duration                // how much a clock can gain in a second
 
 	same, latest, once, writer, reads, promise, early, path, awaits *checkers.Property
+	results                                                         *checkers.Property
 	fenced, zombie, afterCrash, long, again                         *checkers.Property
 
 	queues, unheard, cancels func()                                          // count situations
@@ -43,6 +44,8 @@ type invocation struct {
 	worker   sim.NodeID // that has the latest attempt
 	paused   uint64     // the attempt whose worker was paused when another took over
 	returned bool
+	input    string
+	result   string // as a client gets it, once it has returned
 }
 
 // wait is one for a promise.
@@ -68,6 +71,7 @@ func watchJournals(r *harness.Run, partitions int, handlers durable.Handlers) *j
 		early:   r.Checks.Always("no timer is early"),
 		path:    r.Checks.Always(samePath),
 		awaits:  r.Checks.Always("a wait ends with what the promise was completed with"),
+		results: r.Checks.Always("a client gets the result that the journal of its request ends with"),
 
 		fenced:     r.Checks.Sometimes("an attempt was fenced"),
 		zombie:     r.Checks.Sometimes("a paused handler woke as a zombie"),
@@ -136,7 +140,10 @@ func (j *journals) news(s *sim.Step, f durable.Placed) bool {
 func (j *journals) follow(s *sim.Step, f durable.Placed) {
 	switch f := f.(type) {
 	case durable.Invoked:
-		j.invocations[f.ID] = &invocation{handler: f.Handler}
+		if j.invocations[f.ID] != nil {
+			j.once.Violatef("%s is invoked again, with a new journal", f.ID)
+		}
+		j.invocations[f.ID] = &invocation{handler: f.Handler, input: f.Input}
 		if j.writers[durable.ObjectOf(f.ID)] != "" && !j.handlers[f.Handler].Shared {
 			j.queues()
 		}
@@ -163,6 +170,9 @@ func (j *journals) began(f *durable.Began) {
 	j.latest.Check(f.Epoch == v.epoch+1, func() string {
 		return fmt.Sprintf("attempt %d of %s begins after attempt %d", f.Epoch, f.ID, v.epoch)
 	})
+	if uint64(f.Steps) != v.steps {
+		j.once.Violatef("attempt %d of %s begins with %d steps, and its journal had %d", f.Epoch, f.ID, f.Steps, v.steps)
+	}
 	v.epoch, v.worker = f.Epoch, sim.Nobody
 	if j.handlers[v.handler].Shared || v.returned {
 		return
@@ -205,13 +215,29 @@ func (j *journals) journaled(f *durable.Journaled) {
 	case durable.Await:
 		j.awaited(f)
 	case durable.Return:
-		v.returned = true
+		v.returned, v.result = true, f.Input
+		if f.Failed {
+			v.result = "failed: " + f.Input
+		}
 		if j.writers[object] == f.ID {
 			delete(j.writers, object)
 		}
 	}
 	if j.counted != nil {
 		j.counted(f, v.handler, old)
+	}
+}
+
+// checkResult compares the answer that a client has got with the journal of its invocation.
+func (j *journals) checkResult(i Invocation, result string) {
+	switch v := j.invocations[durable.InvocationID(i.Object, i.Key)]; {
+	case v == nil && result == "failed: "+durable.BadObject.Error(): // refused by the client itself
+	case v == nil || !v.returned:
+		j.results.Violatef("%s ends with %q, and its handler has not returned", i, result)
+	default:
+		j.results.Check(v.handler == i.Handler && v.input == i.Input && v.result == result, func() string {
+			return fmt.Sprintf("%s ends with %q, and the journal has %s(%s), which returns %q", i, result, v.handler, v.input, v.result)
+		})
 	}
 }
 

@@ -72,8 +72,9 @@ const opening = 100 // the balance that accounts begin with
 // payments is a run.
 type payments struct {
 	*system
-	model durable.Payments
-	books *books
+	model     durable.Payments
+	books     *books
+	transfers *transfers
 }
 
 func buildPayments(r *harness.Run, choose func(s *durable.Payments)) {
@@ -96,7 +97,9 @@ func buildPayments(r *harness.Run, choose func(s *durable.Payments)) {
 
 // watch has the books follow the log, and the notifier.
 func (k *payments) watch() {
+	k.transfers = newTransfers(k)
 	k.journals.counted = func(f *durable.Journaled, handler, old string) {
+		k.transfers.follow(f, handler, old)
 		if handler != "pay" || f.Kind != durable.Set || f.Failed {
 			return
 		}
@@ -168,18 +171,22 @@ func (k *payments) mistake(p *sim.Proc, c *durable.Client, o, last Invocation, k
 		want = durable.Unknown
 	}
 	operation.Info()
-	k.definite.Check(errors.Is(err, want) || errors.Is(err, durable.ErrUnsure), func() string {
+	if errors.Is(err, durable.ErrUnsure) {
+		return
+	}
+	k.definite.Check(errors.Is(err, want), func() string {
 		return fmt.Sprintf("the error of a mistake is %v, not %v", err, want)
 	})
 }
 
 // judge counts the money: all that was under way has arrived.
 func (k *payments) judge() {
-	sum := 0
+	conserved := k.run.Checks.Always("money is neither made nor lost")
 	for _, name := range accounts {
-		sum += k.model.Balance(k.furthest(k.run, k.cluster.PartitionOf(name)).State(name, "balance"))
+		has := k.model.Balance(k.furthest(k.run, k.cluster.PartitionOf(name)).State(name, "balance"))
+		if want := k.model.Opening + k.transfers.net[name]; has != want {
+			conserved.Violatef("account %s has %d, and %d by the payments that were made", name, has, want)
+		}
 	}
-	k.run.Checks.Always("money is neither made nor lost").Check(sum == len(accounts)*k.model.Opening, func() string {
-		return fmt.Sprintf("accounts have %d, and began with %d", sum, len(accounts)*k.model.Opening)
-	})
+	conserved.HoldFor(k.transfers.paid)
 }

@@ -8,7 +8,10 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/durable"
+	"github.com/seedbed-sim/seedbed/models/replicated"
+	"github.com/seedbed-sim/seedbed/models/sharedlog"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -95,11 +98,15 @@ type system struct {
 }
 
 func newSystem(r *harness.Run) *system {
-	return &system{
+	y := &system{
 		layout: layoutOf(r.Plan), run: r, results: map[string]string{},
 		one:      r.Checks.Always("a key has one result"),
 		definite: r.Checks.Always("what cannot be done is refused for good"),
 	}
+	// Only clients that repeat a key, or make a mistake, produce cases, and those of a Service need not.
+	y.one.Waive()
+	y.definite.Waive()
+	return y
 }
 
 // outside are the ids of so many systems that no fault strikes. They come behind the clients.
@@ -109,6 +116,7 @@ func (y *system) outside(systems int) (ids []sim.NodeID) { return outside(y.run.
 func (y *system) start(handlers durable.Handlers) {
 	y.journals = watchJournals(y.run, len(y.cluster.Hosts), handlers)
 	y.add(y.run, handlers)
+	monitor.WatchHalts(y.run, func(f sim.Fact) bool { return monitor.Is[replicated.Stopped](f) || monitor.Is[sharedlog.Stopped](f) })
 }
 
 // finish adds the clients, and the systems outside, and demands that all comes to an end once faults are over.
@@ -117,6 +125,7 @@ func (y *system) finish(client func(p *sim.Proc, number int, ops []nemesis.Op), 
 	for _, node := range outside {
 		y.run.World.Add(func(sim.NodeID) sim.Node { return node() })
 	}
+	y.watchSnapshots()
 	tail := y.run.TailOps(idle)
 	tail.Budget = y.budget
 	y.run.Liveness("operations in the quiet tail succeed", tail)
@@ -140,13 +149,17 @@ func (y *system) do(p *sim.Proc, c *durable.Client, i Invocation) bool {
 		result = "failed: " + failure.Error()
 	case err != nil:
 		operation.Info()
-		y.definite.Check(errors.Is(err, durable.ErrUnsure), func() string { return fmt.Sprintf("%s: %v", i, err) })
+		if !errors.Is(err, durable.ErrUnsure) {
+			y.definite.Violatef("%s: %v", i, err)
+		}
 		return false
 	}
 	operation.OK(result)
+	y.journals.checkResult(i, result)
 	id := durable.InvocationID(i.Object, i.Key)
-	before, known := y.results[id]
-	y.one.Check(!known || before == result, func() string { return fmt.Sprintf("%s is %s, and was %s", id, result, before) })
+	if before, known := y.results[id]; known {
+		y.one.Check(before == result, func() string { return fmt.Sprintf("%s is %s, and was %s", id, result, before) })
+	}
 	y.results[id] = result
 	return true
 }
