@@ -1,7 +1,6 @@
 package dynamo
 
 import (
-	"fmt"
 	"math/big"
 	"slices"
 	"time"
@@ -80,6 +79,7 @@ func (c *client) do(op nemesis.Op) {
 // get reads a key. all is what the client has seen by that.
 func (c *client) get(key string) (o dynamo.Object, all *big.Int, ok bool) {
 	var answer *dynamo.Answer
+	due := c.watch.replicas.dueInRead(key)
 	for i := 0; i < tries && !ok; i++ {
 		c.asked++
 		answer, ok = c.ask(c.anyNode(key), &dynamo.Get{ID: c.asked, Key: key})
@@ -88,11 +88,14 @@ func (c *client) get(key string) (o dynamo.Object, all *big.Int, ok bool) {
 		return o, nil, false
 	}
 	all, ok = c.watch.of(key, answer.Object)
-	if c.watch.written.Check(ok, func() string { return fmt.Sprintf("%v reads %v in %s", c.run.Name(c.ID()), answer.Object, key) }); !ok {
+	if !ok {
+		c.watch.written.Violatef("%v reads %v in %s", c.run.Name(c.ID()), answer.Object, key)
 		return o, nil, false
 	}
+	c.watch.written.HoldFor(len(answer.Object.Versions))
 	if c.watch.setup.quorumsMeet() {
 		c.watch.reads(c, key, all)
+		c.watch.replicas.checkRead(c.ID(), key, all, due)
 	}
 	return answer.Object, all, true
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/dynamo"
 	"github.com/seedbed-sim/seedbed/models/gossip"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -202,5 +203,8 @@ func build(r *harness.Run, c setup) {
 			c.do(op)
 		}
 	})
+	if w.replicas != nil {
+		monitor.Sends(r, w.replicas.onSend)
+	}
 	w.converge(idle)
 }

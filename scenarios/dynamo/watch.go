@@ -30,6 +30,7 @@ type watcher struct {
 	own, again           *checkers.Property // likewise
 	turned               *checkers.Property // likewise
 	merged               func()             // a situation
+	replicas             *replicas          // nil in demonstrations
 }
 
 type place struct {
@@ -84,6 +85,9 @@ func watch(r *harness.Run, c setup, config dynamo.Config) *watcher {
 	})
 	if r.Scenario.Anomaly == "" {
 		w.watchRepairs()
+		if c.versions == dynamo.Dotted && c.grace == 0 { // other settings drop writes by design
+			w.replicas = watchReplicas(w)
+		}
 	}
 	return w
 }
@@ -137,7 +141,7 @@ func (w *watcher) kept(at sim.NodeID, e dynamo.Entry) {
 	if w.written.Check(ok, func() string { return fmt.Sprintf("%v has %v in %s", at, e.Object, e.Key) }); !ok {
 		return
 	}
-	if w.apart != nil {
+	if w.apart != nil && len(e.Object.Versions) > 1 {
 		replaced := w.replaced(e.Key, e.Object)
 		w.apart.Check(replaced == "", func() string {
 			return fmt.Sprintf("%v has %v in %s, and one of these had seen %s", at, e.Object, e.Key, replaced)
@@ -167,7 +171,7 @@ func (w *watcher) reads(c *client, key string, all *big.Int) {
 			})
 		}
 	}
-	if w.again != nil {
+	if w.again != nil && s.read.Sign() != 0 {
 		lost := new(big.Int).AndNot(s.read, all)
 		w.again.Check(lost.Sign() == 0, func() string {
 			return fmt.Sprintf("%v reads %s without %s, which it has read before", w.run.Name(c.ID()), key, w.list(lost))
@@ -191,7 +195,10 @@ func (w *watcher) acknowledged(key string, r request, seen *big.Int) {
 	}
 	// A later one may have won before it was there, or it was a delete that was too old by then.
 	moot := w.setup.versions == dynamo.LastWriter || w.setup.grace > 0 && w.text[r] == ""
-	w.quorum.Check(disks >= w.config.W || moot, func() string {
+	if moot && disks < w.config.W {
+		return
+	}
+	w.quorum.Check(disks >= w.config.W, func() string {
 		return fmt.Sprintf("%s in %s is acknowledged, and on %d disks rather than %d", nameOf(w.text[r]), key, disks, w.config.W)
 	})
 }
@@ -238,7 +245,7 @@ func (w *watcher) differing() (list []string) {
 
 // judge looks at what is left of all acknowledged writes.
 func (w *watcher) judge() {
-	if ring := w.node(1).Ring(); w.turned != nil {
+	if ring := w.node(1).Ring(); w.turned != nil && w.ring.Compare(nil) != clock.Equal {
 		w.turned.Check(ring.Turns.Merge(w.ring).Compare(ring.Turns) == clock.Equal, func() string {
 			return fmt.Sprintf("the ring is %v after the changes %v, but a node had %v", ring, ring.Turns, w.ring)
 		})
@@ -256,7 +263,10 @@ func (w *watcher) judge() {
 			continue
 		}
 		for _, v := range o.Versions {
-			back := w.text[a.request] == "" && v.Text != "" && a.seen.Bit(w.number[dot{a.key, v.Dot}]) == 1
+			if w.text[a.request] != "" {
+				break // it was no delete
+			}
+			back := v.Text != "" && a.seen.Bit(w.number[dot{a.key, v.Dot}]) == 1
 			w.buried.Check(!back, func() string {
 				return fmt.Sprintf("%s has %s, which %v had deleted", a.key, v.Text, w.run.Name(a.client))
 			})
