@@ -21,7 +21,6 @@ import (
 
 // pending are invariants that fail the audit and are being fixed, as "scenario family: name".
 var pending = []string{
-	"aurora: a restored volume is as it was",
 	"commit: entries outlast a crash",
 	"commit: money is neither made nor lost",
 	"consensus: a history has all that its epoch began with",
@@ -34,20 +33,8 @@ var pending = []string{
 	"consensus: an epoch has one group",
 	"consensus: nobody comes to an epoch without all that was before it",
 	"disk: errors are reported of disks that fail",
-	"durable: money is neither made nor lost",
-	"dynamo: a change of the ring stays",
 	"lease: a leader has all entries committed in earlier terms",
 	"lease: only those are refused whose time is over",
-	"olep: a log gives back all that it has given, in its order",
-	"olep: a store is the log once quiet",
-	"olep: a subscriber goes on where it was",
-	"olep: a view is what its log comes to, read again",
-	"olep: a view is what the log up to its LSN comes to",
-	"olep: counts are exact",
-	"olep: each output is written once, in order",
-	"olep: nothing is put aside once quiet",
-	"olep: pages show the last version of all that they use",
-	"olep: replicas are in the same state once quiet",
 	"raft: a leader changes the group once it has committed an entry of its term",
 	"sharedlog: a storage node remembers which epochs it has sealed",
 }

@@ -2,10 +2,12 @@
 package arithmetic
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/arithmetic"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -55,6 +57,7 @@ func onRaft(s *harness.Scenario) *harness.Scenario {
 		build(r)
 		group.WatchElections(r)
 		group.WatchInside(r)
+		checkCommands(r)
 	}
 	s.Fits = func(p nemesis.Plan) error { return group.Fits(p, raft.MaxMembers) }
 	s.Words = group.Words("log: ")
@@ -98,6 +101,7 @@ func buildArithmetic(r *harness.Run, mode arithmetic.Mode) {
 		if f.N > len(numbers) {
 			numbers = append(numbers, f.Value)
 			r.Contents.Add("numbers", 1)
+			return // there is nothing to compare it with yet
 		}
 		if first := numbers[f.N-1]; f.Value != first {
 			agree.Violatef("number %d of %s is %d, that of another replica was %d", f.N, s.Node, f.Value, first)
@@ -109,6 +113,30 @@ func buildArithmetic(r *harness.Run, mode arithmetic.Mode) {
 		}
 	})
 	countNumbers(r)
+}
+
+// checkCommands compares each new number with the commands that clients have sent. Replicas that agree on a wrong number would
+// pass the other checks.
+func checkCommands(r *harness.Run) {
+	follows := r.Checks.Always("each number follows from a command that was sent")
+	sent := make(map[arithmetic.Command]bool)
+	monitor.Sends(r, func(p *sim.Packet) {
+		if c, ok := p.Msg.(arithmetic.Command); ok {
+			sent[c] = true
+		}
+	})
+	var last arithmetic.Applied
+	r.World.Watch(func(s *sim.Step) {
+		f, ok := s.Payload.(arithmetic.Applied)
+		if !ok || f.N <= last.N {
+			return
+		}
+		added, doubled := f.Value == (last.Value+1)%arithmetic.Modulus, f.Value == last.Value*2%arithmetic.Modulus
+		follows.Check(added && sent["+1"] || doubled && sent["*2"], func() string {
+			return fmt.Sprintf("number %d of %s is %d, and the number before it was %d", f.N, s.Node, f.Value, last.Value)
+		})
+		last = f
+	})
 }
 
 // countNumbers counts the numbers for which the commands are not what they are for most.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/gossip"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -91,6 +92,7 @@ func antiEntropyConfig(r *harness.Run) gossip.EntropyConfig {
 func buildAntiEntropy(r *harness.Run) {
 	c := antiEntropyConfig(r)
 	g := watchAntiEntropy(r, c)
+	monitor.WatchHalts(r, monitor.Is[gossip.EntropyStopped])
 	r.AddServers(func(id sim.NodeID) sim.Node {
 		return newEntropySite(g, id)
 	})

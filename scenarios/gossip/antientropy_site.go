@@ -169,8 +169,10 @@ func (s *entropySite) hasWhatItTold() {
 			s.group.told.Violatef("%v has %v of %s, and not %v, as it told", s.id, stampText(e.Stamp, since, ok), key, stampText(told, toldSince, known))
 			return
 		}
+		if ok {
+			s.group.told.Hold()
+		}
 	}
-	s.group.told.Hold()
 }
 
 // activeSince is the time from which a certificate's age counts: that of the delete, or when it was last woken. At a site it only
@@ -291,6 +293,9 @@ func (s *entropySite) addsUp() {
 	same, met := g.databases[sums]
 	if !met {
 		g.databases[sums] = database
+	}
+	if !known && !met || database == 0 && other == sums && same == database {
+		return // nothing to compare with, or both are empty
 	}
 	g.summed.Check((!known || other == sums) && (!met || same == database), func() string {
 		return fmt.Sprintf("%v has the sums %x of %v; other sums were those of the same, or they were those of something else", s.id, sums, s.Inspect())

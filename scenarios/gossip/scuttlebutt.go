@@ -8,6 +8,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/gossip"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -132,6 +133,7 @@ func buildScuttlebutt(r *harness.Run) {
 		g.current[id], g.told[id] = make([]uint64, len(c.Keys)), make([]uint64, len(c.Keys))
 	}
 	g.watch()
+	monitor.WatchHalts(r, monitor.Is[gossip.ScuttleStopped])
 	r.AddServers(func(id sim.NodeID) sim.Node { return newScuttleSite(g, id) })
 	r.AddClients(func(_ int, ops []nemesis.Op) sim.Node {
 		return sim.Spawn(func(p *sim.Proc) { g.client(p, ops) })
@@ -246,8 +248,10 @@ func (g *scuttlebutt) knows(site, owner sim.NodeID, upTo uint64) {
 				site, owner, upTo, has, key, owner, current)
 			return
 		}
+		if 0 < current && current <= upTo {
+			g.whole.Hold()
+		}
 	}
-	g.whole.Hold()
 }
 
 // client sends each operation to some site, once: what is not answered in time may or may not have happened.

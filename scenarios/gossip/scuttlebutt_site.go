@@ -157,8 +157,10 @@ func (s *scuttleSite) hasKept() {
 			s.group.sites.keeps.Violatef("%v has booted with version %d of its key %d, and had told %d", s.id, has, key, version)
 			return
 		}
+		if version > 0 {
+			s.group.sites.keeps.Hold()
+		}
 	}
-	s.group.sites.keeps.Hold()
 }
 
 // makes tells that the site has made an update in this life.

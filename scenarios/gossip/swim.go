@@ -6,6 +6,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/gossip"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -99,6 +100,7 @@ func swimBudget(c gossip.SwimConfig, nodes int) time.Duration {
 func buildSwim(r *harness.Run) {
 	c := swimConfig(r)
 	w := watchSwim(r, c)
+	monitor.WatchHalts(r, monitor.Is[gossip.SwimHalted])
 	r.AddServers(func(id sim.NodeID) sim.Node { return newSwimMember(w, id) })
 	r.Liveness("members know who is up", harness.Progress{
 		Budget: swimBudget(c, r.Plan.Nodes),

@@ -97,10 +97,10 @@ func (a *approvals) above(account string) {
 func (a *approvals) sign(f olep.PaymentSigned) {
 	at, now := signature{f.ID, f.By}, signing{f.LSN, f.Yes}
 	was, known := a.signed[at]
-	a.once.Check(!known || was == now, func() string {
-		return fmt.Sprintf("%s has signed %s: %t at record %d, and %t at record %d", f.By, f.ID, was.yes, was.lsn, now.yes, now.lsn)
-	})
 	if known {
+		a.once.Check(was == now, func() string {
+			return fmt.Sprintf("%s has signed %s: %t at record %d, and %t at record %d", f.By, f.ID, was.yes, was.lsn, now.yes, now.lsn)
+		})
 		return
 	}
 	a.signed[at] = now
@@ -142,7 +142,14 @@ func (a *approvals) judge() {
 	for _, name := range a.of.accounts {
 		x := olep.Executor{Bank: a.of.bank}
 		held := x.OnHold(a.of.subscriber(a.of.executors[a.of.bank.Accounts[name].Partition]).Store(), name)
-		a.nothing.Check(held == 0, func() string { return fmt.Sprintf("%d of %s are put aside", held, name) })
+		if held != 0 {
+			a.nothing.Violatef("%d of %s are put aside", held, name)
+		}
+	}
+	for _, m := range a.of.asked {
+		if len(m.By) > 0 { // only payments that need signatures put money aside
+			a.nothing.Hold()
+		}
 	}
 }
 

@@ -266,7 +266,7 @@ func (n *newspaper) shown(id sim.NodeID, f olep.Shown) {
 func (n *newspaper) compare(id sim.NodeID, through olep.LSN) {
 	want, has := n.pages[through], n.shows[id]
 	if maps.Equal(want, has) {
-		n.last.Hold()
+		n.last.HoldFor(len(want))
 		return
 	}
 	for _, article := range slices.Sorted(maps.Keys(want)) {
@@ -317,11 +317,24 @@ func (n *newspaper) publish(p *sim.Proc, w *olep.Publisher, a olep.Asset) {
 	switch {
 	case err == nil:
 		op.OK(nil)
+		n.run.Checks.Always("a published asset is in the log").Check(n.isLogged(a), func() string {
+			return fmt.Sprintf("%v is acknowledged, and is not in the log", a)
+		})
 	case err == olep.ErrUnsure:
 		op.Info()
 	default:
 		op.Fail()
 	}
+}
+
+// isLogged reports whether the log has this version of an asset, with all that it uses.
+func (n *newspaper) isLogged(a olep.Asset) bool {
+	i := slices.Index(n.log, versionOf(a))
+	if i < 0 {
+		return false
+	}
+	logged, err := olep.ParseAsset(&n.logs[0][i].Record)
+	return err == nil && slices.Equal(logged.Uses, a.Uses)
 }
 
 // look reads a page.
@@ -341,11 +354,7 @@ func (n *newspaper) look(p *sim.Proc, site sim.NodeID, article string) {
 
 // judge compares sites that have lived through it all with those that have begun later.
 func (n *newspaper) judge() {
-	same := checkers.NewConvergence[string](n.run.Checks)
-	for _, id := range n.sites {
-		same.State(id, viewOf(n.run, id).Contents())
-	}
-	same.Quiet(n.sites...)
+	compareViews(n.run, n.sites)
 	n.logs.judge(n.run, n.derived())
 }
 

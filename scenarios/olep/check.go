@@ -43,6 +43,8 @@ type logCheck struct {
 	*machines
 	members   *members
 	world     *sim.World
+	run       *harness.Run
+	logs      allLogs
 	assigned  [][]offsets // by generation and partition
 	owners    map[ownership]sim.NodeID
 	positions map[groupReader]olep.LSN
@@ -109,6 +111,8 @@ func watchOlep(r *harness.Run, c choice) *logCheck {
 		machines:  newMachines(r, c.broker.Partitions),
 		members:   newMembers(r, c.broker.Session, c.broker.Log == nil),
 		world:     r.World,
+		run:       r,
+		logs:      keepLogs(r, c.broker.Partitions, nil),
 		assigned:  make([][]offsets, 1),
 		owners:    make(map[ownership]sim.NodeID),
 		positions: make(map[groupReader]olep.LSN),
@@ -377,9 +381,10 @@ func (k *logCheck) oldest(part int) (age time.Duration, e *seenEntry) {
 func (k *logCheck) reads(partition int, r olep.Records, do olep.Read) {
 	part, only := &k.parts[partition], do.Only
 	stranger := slices.ContainsFunc(r.Entries, func(e olep.Entry) bool { return only != "" && e.Log != only })
-	k.asked.Check(r.From == do.From && len(r.Entries) <= do.Max && !stranger, func() string {
-		return fmt.Sprintf("a read of partition %d as %+v gives %d records from %d on: %v", partition, do, len(r.Entries), r.From, r.Entries)
-	})
+	if r.From != do.From || len(r.Entries) > do.Max || stranger {
+		k.asked.Violatef("a read of partition %d as %+v gives %d records from %d on: %v", partition, do, len(r.Entries), r.From, r.Entries)
+	}
+	k.asked.HoldFor(len(r.Entries))
 	lsn := r.From
 	missing := func(end olep.LSN) {
 		for ; lsn < end; lsn++ {
@@ -394,11 +399,14 @@ func (k *logCheck) reads(partition int, r olep.Records, do olep.Read) {
 	for i := range r.Entries {
 		e := &r.Entries[i]
 		part.log.Read(sim.Nobody, uint64(e.LSN), judgedText(&e.Record))
+		if e.LSN <= olep.LSN(len(part.entries)) && e.Record != part.entries[e.LSN-1].Record {
+			k.asked.Violatef("a read of partition %d gives %s, and the log has %s", partition, e, &part.entries[e.LSN-1].Entry)
+		}
 		missing(e.LSN)
 		lsn = e.LSN + 1
 	}
 	missing(r.Next)
-	k.gaps.Hold()
+	k.gaps.HoldFor(int(r.Next) - int(r.From))
 }
 
 func (k *logCheck) assign(id sim.NodeID, f olep.Assigned) {
@@ -546,12 +554,8 @@ func judgeOlep(r *harness.Run) {
 
 // viewsOlep are what compaction keeps of partitions: the last of each key.
 func viewsOlep(r *harness.Run) (views []harness.View) {
-	parts := r.State.(*logCheck).parts
-	all := make(allLogs, len(parts))
-	for i := range parts {
-		for j := range parts[i].entries {
-			all[i] = append(all[i], parts[i].entries[j].Entry)
-		}
+	all := r.State.(*logCheck).logs
+	for i := range all {
 		views = append(views, all.view("latest", i, "the last value of each key", func(through olep.LSN) []olep.Pair {
 			return pairs(latest(all[i][:through]))
 		}))

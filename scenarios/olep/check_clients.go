@@ -22,6 +22,7 @@ func (k *logCheck) append(p *sim.Proc, w *olep.Producer, again bool, op Op) {
 	switch {
 	case err == nil:
 		call.OK(lsn)
+		checkAcknowledged(k.run, k.logs[op.Partition], lsn, op.Records...)
 	case errors.Is(err, olep.ErrUnsure):
 		k.unsure.Hold()
 		call.Info()

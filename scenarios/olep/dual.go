@@ -132,6 +132,7 @@ func buildDual(r *harness.Run, c olep.ApplicationConfig) {
 		stored: [2]map[string][]string{{}, {}},
 	}
 	r.State = k
+	watchHalts(r)
 	var refused *checkers.Property
 	if c.TwoPhase {
 		refused = r.Checks.Sometimes("a document is locked by a transaction in doubt")
@@ -247,6 +248,9 @@ func (k *dual) judge() {
 	}
 	if !k.config.TwoPhase {
 		k.explain()
+	}
+	if all[0].Contents() == "" && all[1].Contents() == "" && k.count() == 0 {
+		return
 	}
 	rows, index := differing(all[0].Contents(), all[1].Contents())
 	k.same.State(rowsNode, rows)

@@ -284,6 +284,7 @@ func replicated(r *harness.Run) choice {
 func buildOlep(r *harness.Run, c choice) {
 	check := watchOlep(r, c)
 	r.State = check
+	watchHalts(r)
 	r.AddServers(func(id sim.NodeID) sim.Node { return olep.NewBroker(id, c.broker) })
 	idle := r.SpawnClients(func(p *sim.Proc, client int, ops []nemesis.Op) { serviceClient(p, r, c, check, client, ops) })
 	first := sim.NodeID(r.World.Nodes() + 1)

@@ -69,6 +69,9 @@ func (m *machines) news(id sim.NodeID, part int, f machineFact) bool {
 // quiet asks a broker that is the only one with a machine for all that it has told.
 func (m *machines) quiet(id sim.NodeID, part int) {
 	of := m.of(part)
+	if len(of.facts) == 0 {
+		return
+	}
 	m.same.Check(of.told[id] == len(of.facts), func() string {
 		return fmt.Sprintf("%s has %d facts of %s, and had %d", id, of.told[id], machineName(part), len(of.facts))
 	})

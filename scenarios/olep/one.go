@@ -129,6 +129,7 @@ func (k *oneLog) save(p *sim.Proc, w *olep.Producer, r olep.Record, at int) {
 		return
 	}
 	op.OK(lsn)
+	checkAcknowledged(k.run, k.logs[0], lsn, r)
 	i := at % len(k.views)
 	question := r.Key
 	if i%2 == 1 {
@@ -235,7 +236,6 @@ func (k *oneLog) answer(view int, question string, through olep.LSN) string {
 
 // judge compares the stores with each other, and with the log.
 func (k *oneLog) judge() {
-	same := checkers.NewConvergence[string](k.run.Checks)
 	docs := k.documents(olep.LSN(len(k.logs[0])))
 	var want strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(docs)) {
@@ -244,10 +244,12 @@ func (k *oneLog) judge() {
 	equal := k.run.Checks.Always("a store is the log once quiet")
 	for _, id := range k.views {
 		has := viewOf(k.run, id).Contents()
-		same.State(id, has)
-		equal.Check(has == want.String(), func() string { return fmt.Sprintf("%s has\n%s, and the log\n%s", id, has, want.String()) })
+		if has != want.String() {
+			equal.Violatef("%s has\n%s, and the log\n%s", id, has, want.String())
+		}
+		equal.HoldFor(len(docs))
 	}
-	same.Quiet(k.views...)
+	compareViews(k.run, k.views)
 	k.logs.judge(k.run, k.derived())
 }
 

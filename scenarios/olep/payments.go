@@ -114,6 +114,7 @@ func buildPayments(r *harness.Run) {
 		k.open(olep.Fees, olep.Account{Signs: feesSign})
 	}
 	k.watch()
+	watchHalts(r)
 
 	brokers := r.Plan.Nodes - 3*k.partitions
 	cluster := spread(k.partitions, brokers)
@@ -231,6 +232,7 @@ func (k *payments) watch() {
 			k.suppressed(f)
 		case olep.Poisoned:
 			skipped.Hold()
+			k.poison.Hold()
 		}
 	})
 }
@@ -243,12 +245,16 @@ const (
 
 // counts takes in that something has come of a request.
 func (k *payments) counts(id string) {
-	k.poison.Check(!strings.HasPrefix(id, poisonID), func() string { return fmt.Sprintf("something has come of %s", id) })
+	if strings.HasPrefix(id, poisonID) {
+		k.poison.Violatef("something has come of %s", id)
+	}
 }
 
 // appended tells the checker of a request that is in its log: what is there must be decided, unless it is poison.
 func (k *payments) appended(e *olep.Entry) {
-	k.trace.Check(!strings.Contains(e.Value, mistakenID), func() string { return fmt.Sprintf("%v is in a log", e) })
+	if strings.Contains(e.Value, mistakenID) {
+		k.trace.Violatef("%v is in a log", e)
+	}
 	stage, m, err := olep.ParsePayment(&e.Record)
 	if _, known := k.asked[m.ID]; err != nil || stage != olep.Requested || known || strings.HasPrefix(m.ID, poisonID) {
 		return
@@ -322,7 +328,7 @@ func (k *payments) client(p *sim.Proc, c olep.ClientConfig, number int, ops []ne
 		case err != nil:
 			op.Fail()
 		default:
-			k.ledger.Decide(m.ID, approved)
+			k.checkAnswer(m, approved)
 			op.OK(approved)
 		}
 		return approved, err
@@ -342,6 +348,7 @@ func (k *payments) client(p *sim.Proc, c olep.ClientConfig, number int, ops []ne
 			mistakes[amount%len(mistakes)](&m)
 			_, err := pay(m)
 			k.definite.Check(err != nil && err != olep.ErrUnsure, func() string { return fmt.Sprintf("%+v ends with %v", m, err) })
+			k.trace.Hold() // appended checks all records, now and later
 			continue
 		case "poison":
 			w.Append(p, k.bank.Accounts[m.From].Partition, []olep.Record{{Log: m.From, Value: k.poisonous(m, amount)}})
@@ -360,6 +367,16 @@ func (k *payments) client(p *sim.Proc, c olep.ClientConfig, number int, ops []ne
 	for i := range k.run.TailSeconds(p) {
 		pay(k.payment(fmt.Sprintf("t%d.%d", number, i), paymentAccounts[(number+i)%len(paymentAccounts)], 1))
 	}
+}
+
+// checkAnswer compares the answer that a payer has got with the request in the log, and with its executor's decision.
+func (k *payments) checkAnswer(m olep.Payment, approved bool) {
+	logged := k.asked[m.ID]
+	same := logged.From == m.From && logged.To == m.To && logged.Amount == m.Amount && slices.Equal(logged.By, m.By)
+	k.run.Checks.Always("a payer is told the decision on the request that it has made").Check(same && k.decided[m.ID], func() string {
+		return fmt.Sprintf("%v is answered with %t; the log has %v, decided: %t", m, approved, logged, k.decided[m.ID])
+	})
+	k.ledger.Decide(m.ID, approved)
 }
 
 // payment is one to another account, which the amount chooses.
@@ -438,6 +455,9 @@ func (k *payments) judge() {
 			balance := olep.Executor{Bank: k.bank}.Balance(executor.Store(), name)
 			k.ledger.Balance(name, balance)
 			view := olep.Statement{Bank: k.bank}.Balance(statement.Store(), name)
+			if len(k.posted) == 0 && view == balance {
+				continue
+			}
 			same.Check(view == balance, func() string {
 				return fmt.Sprintf("%s has %d by its executor, and %d by a statement", name, balance, view)
 			})

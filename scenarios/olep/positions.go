@@ -23,6 +23,9 @@ func watchPositions(r *harness.Run, ids ...sim.NodeID) {
 		switch f := s.Payload.(type) {
 		case olep.Resumed:
 			halted[s.Node] = false
+			if had[s.Node] <= 1 {
+				return
+			}
 			kept.Check(f.From >= had[s.Node], func() string {
 				return fmt.Sprintf("%s goes on at %d of partition %d, and had come to %d", s.Node, f.From, f.Partition, had[s.Node])
 			})

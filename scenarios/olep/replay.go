@@ -125,6 +125,9 @@ func (all allLogs) judge(r *harness.Run, list []derived) {
 			}
 			through := n.Next() - 1
 			has, want := stateText(n.Store()), stateText(all.replay(v, through))
+			if through == 0 && has == want {
+				continue
+			}
 			ahead := has != want && all.comesTo(v, has, through+1, min(n.Reach(), olep.LSN(len(all[v.partition]))))
 			same.Check(has == want || ahead, func() string {
 				return fmt.Sprintf("%s has as %s/%d at %d\n%sand the log comes to\n%s", id, v.name, v.partition, through, has, want)

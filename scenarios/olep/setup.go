@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/olep"
+	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -33,6 +36,29 @@ func hasty(r *harness.Run, c olep.Cluster, d *sim.Stream) olep.ClientConfig {
 	return asks
 }
 
+// watchHalts checks why brokers, subscribers and databases halt. The other checks skip a node that has halted.
+func watchHalts(r *harness.Run) {
+	monitor.WatchHalts(r, func(f sim.Fact) bool {
+		return monitor.Is[olep.Stopped](f) || monitor.Is[olep.Halted](f) || monitor.Is[raft.Stopped](f)
+	})
+}
+
+// acknowledgedInLog is the property that compares the log with the answers to its clients' appends.
+func acknowledgedInLog(r *harness.Run) *checkers.Property {
+	return r.Checks.Always("an acknowledged record is in the log, at the LSN that its client was told")
+}
+
+// checkAcknowledged checks an append that has returned an LSN. log has all entries that its partition ever had.
+func checkAcknowledged(r *harness.Run, log []olep.Entry, first olep.LSN, records ...olep.Record) {
+	for i := range records {
+		lsn := first + olep.LSN(i)
+		acknowledgedInLog(r).Check(1 <= lsn && lsn <= olep.LSN(len(log)) && log[lsn-1].Record == records[i], func() string {
+			return fmt.Sprintf("%s is acknowledged as record %d, and the log of %d records has another one there",
+				recordText(&records[i]), lsn, len(log))
+		})
+	}
+}
+
 // clientKey is a key of a client's own: a letter, while there are any.
 func clientKey(number int) string {
 	if letter := 'a' + rune(number); letter <= 'z' {
@@ -44,12 +70,24 @@ func clientKey(number int) string {
 // viewOf is the view of a node.
 func viewOf(r *harness.Run, id sim.NodeID) *olep.View { return r.World.Node(id).(*olep.View) }
 
+// compareViews checks that views of one log are equal once quiet. Empty views prove nothing, so they are no case.
+func compareViews(r *harness.Run, views []sim.NodeID) {
+	same := checkers.NewConvergence[string](r.Checks)
+	for _, id := range views {
+		if contents := viewOf(r, id).Contents(); contents != "" {
+			same.State(id, contents)
+		}
+	}
+	same.Quiet(views...)
+}
+
 // viewClients adds the plan's clients, and demands that once faults are over their operations succeed, and what is called
 // name: that all views come to the ends of their logs. last is the last record that a view has to take in.
 func viewClients(
 	r *harness.Run, body func(p *sim.Proc, number int, ops []nemesis.Op), name string, views []sim.NodeID, last func(view sim.NodeID) olep.LSN,
 ) {
 	watchPositions(r, views...)
+	watchHalts(r)
 	idle := r.SpawnClients(body)
 	budget := limitsOf(r.Plan).budget
 	tail := r.TailOps(idle)

@@ -146,6 +146,7 @@ func buildStreams(r *harness.Run, g olep.Guarantee) {
 		})
 	}
 	k.watch()
+	watchHalts(r)
 
 	work := d.Between(0, 5*time.Millisecond)
 	for range brokers {
@@ -244,6 +245,9 @@ func (k *streams) restored(f olep.Restored) {
 	}
 	part := &k.parts[f.Partition]
 	least, table := part.opened[f.Epoch], part.tables[f.Next]
+	if f.Next == 1 && least <= 1 && f.Table == table {
+		return // there was no table to lose
+	}
 	k.lost.Check(f.Next >= least && f.Table == table, func() string {
 		return fmt.Sprintf("partition %d is restored to %q at %d, where %q was lost; epoch %d began at %d",
 			f.Partition, f.Table, f.Next, table, f.Epoch, least)
@@ -361,9 +365,11 @@ func (k *streams) client(p *sim.Proc, c olep.ClientConfig, number int, ops []nem
 			records = slices.Repeat([]olep.Record{{Log: olep.ClickLog, Value: op.Key}}, n)
 		}
 		call := p.Op(op.Kind + " " + records[0].Value)
-		switch _, err := w.Append(p, k.model.Partition(op.Key), records); {
+		partition := k.model.Partition(op.Key)
+		switch lsn, err := w.Append(p, partition, records); {
 		case err == nil:
 			call.OK(nil)
+			checkAcknowledged(k.run, k.parts[partition].entries, lsn, records...)
 		case err == olep.ErrUnsure:
 			info.Hold()
 			call.Info()
@@ -412,6 +418,9 @@ func (k *streams) judge() {
 		table := map[string]string{}
 		replay(table, part.entries)
 		n, _ := strconv.Atoi(table[olep.CountKey(region)])
+		if n == 0 && want[region] == 0 && part.counts[region] == 0 {
+			continue
+		}
 		exact.Check(n == want[region], func() string {
 			return fmt.Sprintf("there are %d clicks in %s, and %d were counted", want[region], region, n)
 		})

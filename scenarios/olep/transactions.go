@@ -483,11 +483,7 @@ func (k *transactions) judgeSplit() {
 
 // same compares the stores of each partition.
 func (k *transactions) same() {
-	same := checkers.NewConvergence[string](k.run.Checks)
 	for _, ids := range k.views {
-		for _, id := range ids {
-			same.State(id, viewOf(k.run, id).Contents())
-		}
-		same.Quiet(ids...)
+		compareViews(k.run, ids)
 	}
 }

@@ -149,6 +149,7 @@ func buildViews(r *harness.Run) {
 	}
 	r.State = k
 	k.watch()
+	watchHalts(r)
 
 	checkpoint := olep.Checkpoint(d.Below(2))
 	r.World.Add(func(id sim.NodeID) sim.Node {
@@ -368,6 +369,9 @@ func (k *shop) compare(v *shopView, view *olep.View, s *olep.Store) {
 		delete(has, key)
 		delete(want.state, key)
 	}
+	if len(has)+len(want.state)+len(olep.Poison(s))+len(want.poison) == 0 {
+		return
+	}
 	k.isFold.Check(maps.Equal(has, want.state) && slices.Equal(olep.Poison(s), want.poison), func() string {
 		return fmt.Sprintf("%s of version %d at %d has %v without %d, and the log comes to %v without %d",
 			v.id, olep.Version(s), through, has, olep.Poison(s), want.state, want.poison)
@@ -447,6 +451,7 @@ func (k *shop) body(p *sim.Proc, number int, ops []nemesis.Op) {
 		case err == nil:
 			seen = max(seen, lsn)
 			op.OK(lsn)
+			checkAcknowledged(k.run, k.logs[0], lsn, r)
 		case err == olep.ErrUnsure:
 			info.Hold()
 			op.Info()
@@ -492,9 +497,11 @@ func (k *shop) ask(p *sim.Proc, i int, key string, after olep.LSN) {
 	if v.kind == totalsView && strings.HasPrefix(a.Value, "-") {
 		k.below()
 	}
-	k.read.Check(a.Through >= after, func() string {
-		return fmt.Sprintf("%s was to wait for %d, and answers as of %d", v.id, after, a.Through)
-	})
+	if after > 0 {
+		k.read.Check(a.Through >= after, func() string {
+			return fmt.Sprintf("%s was to wait for %d, and answers as of %d", v.id, after, a.Through)
+		})
+	}
 	want, loose := k.fold(v.kind, a.Version, a.Through, nil)
 	if k.broker.Retain > 0 || v.kind == indexView && len(loose) > 0 || slices.Contains(loose, key) {
 		return // by now it cannot be told what the view had read

@@ -55,6 +55,7 @@ func (c count) has(percent int64) bool { return c.asked > 0 && 100*c.good >= per
 func watch(r *harness.Run, c service.Config) {
 	w := &watcher{run: r}
 	checks := []func(s service.Served){w.hear, w.endOnce()}
+	checks = append(checks, w.bounds(c)...)
 	checks = append(checks, w.situations()...)
 	if c.Services[len(c.Services)-1].Priorities {
 		checks = append(checks, w.shedInTurn())
@@ -103,6 +104,9 @@ func (w *watcher) within(from, until clock.Time) bool {
 func (w *watcher) endOnce() func(s service.Served) {
 	once := w.run.Checks.Always("each request ends once")
 	return func(s service.Served) {
+		if w.all == (count{}) && s.Open == 0 {
+			return
+		}
 		once.Check(w.all.asked == w.all.good+w.all.failed+s.Open, func() string {
 			return fmt.Sprintf("of %d requests %d were answered, %d failed, and %d are open", w.all.asked, w.all.good, w.all.failed, s.Open)
 		})
@@ -112,9 +116,10 @@ func (w *watcher) endOnce() func(s service.Served) {
 func (w *watcher) shedInTurn() func(s service.Served) {
 	fair, low := w.run.Checks.Always(inTurn), w.run.Checks.Sometimes("low priorities are shed")
 	return func(s service.Served) {
-		fair.Check(s.Unfair == 0, func() string {
-			return fmt.Sprintf("%d requests were turned away while others waited that matter less", s.Unfair)
-		})
+		if s.Unfair > 0 {
+			fair.Violatef("%d requests were turned away while others waited that matter less", s.Unfair)
+		}
+		fair.HoldFor(int(s.Shed[service.High] + s.Shed[service.Low]))
 		if s.Shed[service.Low] > 0 {
 			low.Hold()
 		}
@@ -124,6 +129,9 @@ func (w *watcher) shedInTurn() func(s service.Served) {
 func (w *watcher) comeApart() func(s service.Served) {
 	spread := w.run.Checks.Always(apart)
 	return func(s service.Served) {
+		if s.Together == 0 {
+			return
+		}
 		spread.Check(s.Together <= 2, func() string { // two may meet by chance
 			return fmt.Sprintf("%d came back at one moment", s.Together)
 		})
