@@ -17,7 +17,7 @@ type bank struct {
 	initial string // what each account has at first; "": whatever the first read has
 }
 
-func (c *bank) input(e *entry) (any, error) {
+func (c *bank) parseInput(e *entry) (any, error) {
 	switch e.f {
 	case "read":
 		return checkers.BankRead{}, nil
@@ -28,11 +28,11 @@ func (c *bank) input(e *entry) (any, error) {
 			var ok bool
 			switch {
 			case key.isWord("from"):
-				t.From, ok = c.key(v)
+				t.From, ok = c.keyName(v)
 			case key.isWord("to"):
-				t.To, ok = c.key(v)
+				t.To, ok = c.keyName(v)
 			case key.isWord("amount"):
-				t.Amount, ok = c.amounts.written(v)
+				t.Amount, ok = c.amounts.noteWritten(v)
 			default:
 				continue
 			}
@@ -45,10 +45,10 @@ func (c *bank) input(e *entry) (any, error) {
 		}
 		return t, nil
 	}
-	return nil, unknownF(e, "read, transfer")
+	return nil, unknownOperation(e, "read, transfer")
 }
 
-func (c *bank) output(e *entry, op *sim.Op) (any, error) {
+func (c *bank) parseOutput(e *entry, op *sim.Op) (any, error) {
 	if _, ok := op.Input.(checkers.BankRead); !ok {
 		return nil, nil
 	}
@@ -56,7 +56,7 @@ func (c *bank) output(e *entry, op *sim.Op) (any, error) {
 	if e.value.kind() == list { // of accounts 0, 1, …
 		balances := make(checkers.Balances, 0, n)
 		for v := range e.value.items() {
-			amount, ok := c.amounts.read(v, op)
+			amount, ok := c.amounts.noteRead(v, op)
 			if !ok && !v.isNull() {
 				return nil, fmt.Errorf("account %d has %s; it should be a whole number", len(balances), v)
 			}
@@ -69,8 +69,8 @@ func (c *bank) output(e *entry, op *sim.Op) (any, error) {
 	}
 	balances := make(checkers.Balances, 0, n/2)
 	for key, v := range e.value.pairs() {
-		account, ok := c.key(key)
-		amount, ok2 := c.amounts.read(v, op)
+		account, ok := c.keyName(key)
+		amount, ok2 := c.amounts.noteRead(v, op)
 		if !ok || !ok2 && !v.isNull() {
 			return nil, fmt.Errorf("account %s has %s; it should be a whole number", key, v)
 		}
@@ -79,19 +79,19 @@ func (c *bank) output(e *entry, op *sim.Op) (any, error) {
 	return balances, nil
 }
 
-func (c *bank) judge(ops []*sim.Op) checkers.Result {
+func (c *bank) checkHistory(ops []*sim.Op) checkers.Result {
 	if each, err := strconv.ParseInt(c.initial, 10, 64); err == nil && !c.options.HasTotal {
-		c.options.Total, c.options.HasTotal = each*int64(accounts(ops)), true
+		c.options.Total, c.options.HasTotal = each*int64(countAccounts(ops)), true
 	}
 	return c.amounts.checkTypes(checkers.CheckBalances(c.options, ops))
 }
 
-func (c *bank) gap(ops []*sim.Op) gap {
+func (c *bank) findGap(ops []*sim.Op) gap {
 	switch {
 	case !slices.ContainsFunc(ops, mayHaveTransferred):
 		return gap{missing: "no transfer can have taken effect"}
 	case !c.options.HasTotal && countOK[checkers.BankRead](ops) == 1:
-		return gap{missing: "the only read has no other to be compared with; --total says what it should have"}
+		return gap{missing: "there is only one read; give the expected sum with --total"}
 	}
 	return gap{}
 }
@@ -101,8 +101,8 @@ func mayHaveTransferred(op *sim.Op) bool {
 	return ok && op.Outcome != sim.Fail
 }
 
-// accounts counts those that somebody names.
-func accounts(ops []*sim.Op) int {
+// countAccounts counts those that somebody names.
+func countAccounts(ops []*sim.Op) int {
 	all := make(map[string]bool)
 	for _, op := range ops {
 		if t, ok := op.Input.(checkers.Transfer); ok {

@@ -25,8 +25,8 @@ var containers = []struct {
 	{0, "JEPSEN\x00", "Jepsen's binary test file", "check the history.edn beside it"},
 }
 
-// decompressed returns the content of a file, which is gzipped or plain, whatever its name.
-func decompressed(in io.Reader) (*bufio.Reader, error) {
+// decompress returns the content of a file, which is gzipped or plain, whatever its name.
+func decompress(in io.Reader) (*bufio.Reader, error) {
 	b := bufio.NewReaderSize(in, enough)
 	if head, _ := b.Peek(2); string(head) == "\x1f\x8b" { // a read error recurs at the next read
 		z, err := gzip.NewReader(b)

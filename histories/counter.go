@@ -17,14 +17,14 @@ type counter struct {
 	late    bool // reads need not have all, unless they are final
 }
 
-func (c *counter) input(e *entry) (any, error) {
-	key, v, err := c.keyed(e, never)
+func (c *counter) parseInput(e *entry) (any, error) {
+	key, v, err := c.splitKey(e, never)
 	if err != nil {
 		return nil, err
 	}
 	switch e.f {
 	case "add", "inc", "increment", "dec", "decrement":
-		n, ok := c.amounts.written(v)
+		n, ok := c.amounts.noteWritten(v)
 		if e.f != "add" && v.isNull() {
 			n, ok = 1, true
 		}
@@ -38,39 +38,39 @@ func (c *counter) input(e *entry) (any, error) {
 	case "read":
 		return checkers.Total{Key: key}, nil
 	}
-	return nil, unknownF(e, "add, read")
+	return nil, unknownOperation(e, "add, read")
 }
 
-func (c *counter) output(e *entry, op *sim.Op) (any, error) {
+func (c *counter) parseOutput(e *entry, op *sim.Op) (any, error) {
 	o, ok := op.Input.(checkers.Total)
 	if !ok {
 		return nil, nil
 	}
-	v, err := c.answer(e, o.Key)
+	v, err := c.resultValue(e, o.Key)
 	if err != nil {
 		return nil, err
 	}
-	n, ok := c.amounts.read(v, op)
+	n, ok := c.amounts.noteRead(v, op)
 	if !ok && !v.isNull() { // a counter that does not exist yet is 0
 		return nil, fmt.Errorf("read of %s; it should be a whole number, or nil for 0", v)
 	}
 	return checkers.Sum(n), nil
 }
 
-func (c *counter) judge(ops []*sim.Op) checkers.Result {
+func (c *counter) checkHistory(ops []*sim.Op) checkers.Result {
 	if c.late {
 		return c.amounts.checkTypes(checkers.LateCounter(ops, func(op *sim.Op) bool { return c.final[op] }))
 	}
 	return c.amounts.checkTypes(checkers.Counter(ops))
 }
 
-func (c *counter) gap(ops []*sim.Op) gap {
+func (c *counter) findGap(ops []*sim.Op) gap {
 	if !c.late {
-		return evidence{write: "add", read: "read"}.gap(ops)
+		return evidence{write: "add", read: "read"}.findGap(ops)
 	}
 	// A read that may lag can always return 0.
 	ops = slices.DeleteFunc(slices.Clone(ops), func(op *sim.Op) bool { return !c.final[op] && op.Output == any(checkers.Sum(0)) })
-	if g := (evidence{write: "add", read: "read with :final? true"}).gap(ops); g.missing != "" || len(c.final) > 0 {
+	if g := (evidence{write: "add", read: "read with :final? true"}).findGap(ops); g.missing != "" || len(c.final) > 0 {
 		return g
 	}
 	return gap{missing: "no read has :final? true, so a lost add would go unnoticed", tolerated: true}

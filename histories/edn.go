@@ -26,7 +26,7 @@ const deepest = 100
 
 var (
 	errEnds    = errors.New("a value is missing")
-	errNoQuote = errors.New("a text has no last quote")
+	errNoQuote = errors.New("a string has no closing quote")
 )
 
 // begin takes what is to be read. Spaces that do not break come from web pages.
@@ -102,7 +102,7 @@ func (p *ednParser) dispatched(depth int) (int32, error) {
 	case '<': // an object that its printer had no form for
 		end := bytes.IndexByte(p.data[p.at:], '>')
 		if end < 0 {
-			return 0, errors.New("an object without a form begins with #< and has no >")
+			return 0, errors.New("an unreadable object begins with #< and has no closing >")
 		}
 		from := p.at
 		p.at += end + 1
@@ -231,7 +231,7 @@ func (p *ednParser) atom() (int32, error) {
 	case c == ':' && len(token) > 1:
 		return p.tree.add(node{kind: word, text: token[1:]}), nil
 	case c >= '0' && c <= '9' || (c == '-' || c == '+') && len(token) > 1 && token[1] >= '0' && token[1] <= '9':
-		return p.tree.number(token), nil
+		return p.tree.canonicalNumber(token), nil
 	}
 	switch string(token) {
 	case "nil", "null", "None": // the latter two are what other languages write into rows

@@ -19,12 +19,12 @@ type gap struct {
 	tolerated bool
 }
 
-// apply changes a valid result for a gap.
-func (g gap) apply(r checkers.Result, h *History) checkers.Result {
+// applyTo changes a valid result for a gap.
+func (g gap) applyTo(r checkers.Result, h *History) checkers.Result {
 	switch {
 	case g.missing == "":
 	case g.tolerated:
-		h.Notes = append(h.Notes, "this verdict shows little: "+g.missing)
+		h.Notes = append(h.Notes, "weak evidence: "+g.missing)
 	default:
 		r.Verdict, r.Detail = checkers.Unknown, "nothing was checked: "+g.missing
 	}
@@ -142,8 +142,8 @@ type evidence struct {
 	anyOrder bool
 }
 
-// lack returns the gap in these operations, and whether any write succeeded.
-func (e evidence) lack(ops []*sim.Op) (g gap, wrote bool) {
+// findMissing returns the gap in these operations, and whether any write succeeded.
+func (e evidence) findMissing(ops []*sim.Op) (g gap, wrote bool) {
 	written := make(map[string]uint64) // by key: when the first write ended
 	read := make(map[string]uint64)    // when the last read began
 	for op, a := range accesses(ops) {
@@ -166,8 +166,8 @@ func (e evidence) lack(ops []*sim.Op) (g gap, wrote bool) {
 	return gap{missing: "no " + e.read + " succeeded after a successful " + e.write + " of the same object"}, true
 }
 
-func (e evidence) gap(ops []*sim.Op) gap {
-	g, _ := e.lack(ops)
+func (e evidence) findGap(ops []*sim.Op) gap {
+	g, _ := e.findMissing(ops)
 	return g
 }
 

@@ -86,7 +86,7 @@ func TestNothingCheckedIsUnknown(t *testing.T) {
 					return
 				}
 				assert.Equal(t, checkers.Valid, r.Verdict, ops)
-				assert.Contains(t, strings.Join(h.Notes, "\n"), "this verdict shows little", ops)
+				assert.Contains(t, strings.Join(h.Notes, "\n"), "weak evidence", ops)
 			}
 			weak(model == "list-append", c.empty)
 			if model != "echo" {
@@ -312,9 +312,9 @@ func TestGzip(t *testing.T) {
 // Each error shows an entry, which must be one that the model reads.
 func TestSamplesAreWellFormed(t *testing.T) {
 	for _, m := range Models() {
-		assert.True(t, json.Valid([]byte(m.sample.in(JSON))), m.Name)
+		assert.True(t, json.Valid([]byte(m.sample.formatAs(JSON))), m.Name)
 		for _, format := range Formats() {
-			entry, header, _ := strings.Cut(m.sample.in(format), " below the header ")
+			entry, header, _ := strings.Cut(m.sample.formatAs(format), " below the header ")
 			h, _, err := Check(strings.NewReader(header+"\n"+entry), m, Options{})
 			require.NoError(t, err, "%s in %s", m.Name, format)
 			assert.Equal(t, format, h.Format)

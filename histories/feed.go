@@ -109,12 +109,12 @@ func (c *feed) record(l *feedLog, name string) *feedRecord {
 
 const lookOfFeed = "[send key record] or [poll]"
 
-func (c *feed) input(e *entry) (any, error) {
+func (c *feed) parseInput(e *entry) (any, error) {
 	switch e.f {
 	case "subscribe", "assign":
 		c.subscribed = c.subscribed || e.f == "subscribe"
-		keys, err := listOf(e.value, c.key)
-		if key, ok := c.key(e.value); ok {
+		keys, err := listOf(e.value, c.keyName)
+		if key, ok := c.keyName(e.value); ok {
 			keys = []string{key}
 		} else if err != nil {
 			return nil, fmt.Errorf("%s of %s; it should be a list of keys", e.f, e.value)
@@ -164,13 +164,13 @@ func listsMops(v value) bool {
 }
 
 func (c *feed) sends(key, v value) (*feedRecord, error) {
-	log, ok := c.key(key)
+	log, ok := c.keyName(key)
 	if !ok && key.at != 0 {
-		return nil, fmt.Errorf("a key is %s; it should be a number or a text", key)
+		return nil, fmt.Errorf("a key is %s; it should be a number or a string", key)
 	}
-	name, ok := c.of(v)
+	name, ok := c.nameOf(v)
 	if !ok {
-		return nil, fmt.Errorf("%s is sent to %s; a record should be a number or a text", v, log)
+		return nil, fmt.Errorf("%s is sent to %s; a record should be a number or a string", v, log)
 	}
 	r := c.record(c.log(log), name)
 	if r.sent {
@@ -214,7 +214,7 @@ func (c *feed) offsets(v value) ([]feedOffset, error) {
 	}
 	var all []feedOffset
 	for key, val := range v.pairs() {
-		log, ok := c.key(key)
+		log, ok := c.keyName(key)
 		offset, ok2 := val.wholeNumber()
 		if !ok || !ok2 {
 			return nil, fmt.Errorf("%s has the offset %s; it should be a number", key, val)
@@ -224,7 +224,7 @@ func (c *feed) offsets(v value) ([]feedOffset, error) {
 	return all, nil
 }
 
-func (c *feed) output(e *entry, op *sim.Op) (any, error) {
+func (c *feed) parseOutput(e *entry, op *sim.Op) (any, error) {
 	switch in := op.Input.(type) {
 	case *feedTxn:
 		return c.done(e, in)
@@ -237,9 +237,9 @@ func (c *feed) output(e *entry, op *sim.Op) (any, error) {
 	return nil, nil
 }
 
-// partial is of what failed, or has an unknown outcome: it may tell as much as a completion, or repeat the invocation, or say
+// parsePartial is of what failed, or has an unknown outcome: it may tell as much as a completion, or repeat the invocation, or say
 // something else, such as why.
-func (c *feed) partial(e *entry, op *sim.Op) (any, error) {
+func (c *feed) parsePartial(e *entry, op *sim.Op) (any, error) {
 	in, ok := op.Input.(*feedTxn)
 	if !ok {
 		return nil, nil
@@ -272,7 +272,7 @@ func (c *feed) done(e *entry, in *feedTxn) (*feedDone, error) {
 	d := newFeedDone(in)
 	if log := e.field("rebalance-log"); log.at != 0 {
 		for event := range log.items() {
-			keys, err := listOf(event.get("keys"), c.key)
+			keys, err := listOf(event.get("keys"), c.keyName)
 			if err != nil {
 				return nil, fmt.Errorf("the log of rebalances has %s; it should be a list of {keys [key …]}", event)
 			}
@@ -323,7 +323,7 @@ func isMop(v value) bool {
 func (c *feed) acknowledges(d *feedDone, mop int, v value) error {
 	pair, n := v.some()
 	offset, ok := pair[0].wholeNumber()
-	name, _ := c.of(pair[1])
+	name, _ := c.nameOf(pair[1])
 	if r := d.txn.mops[mop].record; n != 2 || !pair[0].isNull() && (!ok || offset < 0) || name != r.name {
 		return fmt.Errorf("send of %s ends with %s; it should be [offset record]", quote(r.name), mopText(v))
 	}
@@ -344,7 +344,7 @@ func (c *feed) reply(d *feedDone, v, key value) error {
 		case v.kind() == dict && v.get("msgs").kind() == dict:
 			v = v.get("msgs")
 		case v.kind() == list:
-			log, _ := c.key(key)
+			log, _ := c.keyName(key)
 			return c.batch(d, 0, c.log(log), v)
 		}
 		return c.polls(d, 0, v)
@@ -364,7 +364,7 @@ func (c *feed) reply(d *feedDone, v, key value) error {
 	switch {
 	case v.isNull() || c.values.is(v, r.name): // it returns the record, and not where it is
 	case !ok || offset < 0:
-		return fmt.Errorf("send of %s returns %s; it should be the record's offset, a number from 0 on", quote(r.name), v)
+		return fmt.Errorf("send of %s returns %s; it should be the record's offset, a non-negative integer", quote(r.name), v)
 	default:
 		d.offsets[0] = offset
 	}
@@ -390,9 +390,9 @@ func (c *feed) polls(d *feedDone, poll int32, v value) error {
 		return fmt.Errorf("a poll has %s; it should be a map from keys to lists of [offset record]", v)
 	}
 	for key, items := range v.pairs() {
-		log, ok := c.key(key)
+		log, ok := c.keyName(key)
 		if !ok {
-			return fmt.Errorf("a key is %s; it should be a number or a text", key)
+			return fmt.Errorf("a key is %s; it should be a number or a string", key)
 		}
 		if err := c.batch(d, poll, c.log(log), items); err != nil {
 			return err
@@ -405,7 +405,7 @@ func (c *feed) batch(d *feedDone, poll int32, l *feedLog, items value) error {
 	for item := range items.items() {
 		two, n := item.some()
 		offset, ok := two[0].wholeNumber()
-		name, ok2 := c.of(two[1])
+		name, ok2 := c.nameOf(two[1])
 		if n != 2 || !ok2 || (!ok || offset < 0) && !two[0].isNull() {
 			return fmt.Errorf("a poll has %s in %v; it should be [offset record]", mopText(item), l)
 		}
@@ -430,7 +430,7 @@ func (c *feed) commit(e *entry) (any, error) {
 	if v.kind() == dict {
 		v = v.get("keys")
 	}
-	keys, err := listOf(v, c.key)
+	keys, err := listOf(v, c.keyName)
 	if err != nil {
 		return nil, fmt.Errorf("list_committed_offsets of %s; it should be a list of keys", e.value)
 	}
@@ -534,8 +534,8 @@ func (c *feedCommit) String() string {
 	return text
 }
 
-// judge says what is wrong, by the names that Jepsen has for it.
-func (c *feed) judge(ops []*sim.Op, o *Options, final map[*sim.Op]bool) checkers.Result {
+// checkHistory says what is wrong, by the names that Jepsen has for it.
+func (c *feed) checkHistory(ops []*sim.Op, o *Options, final map[*sim.Op]bool) checkers.Result {
 	j := feedJudge{feed: c, options: o, ops: ops, final: final, found: make(map[string]*feedFinding)}
-	return j.judge()
+	return j.checkHistory()
 }

@@ -45,27 +45,27 @@ type feedFlows struct {
 	path   []feedStep
 }
 
-func (j *feedJudge) flows() {
+func (j *feedJudge) buildFlows() {
 	f := feedFlows{feedJudge: j, wr: true}
-	f.search()
+	f.searchCycles()
 	if j.options.Isolated {
 		f.wr, f.ww = false, true
-		f.search()
+		f.searchCycles()
 		if j.found[writeCircle] == nil && j.found[flowCircle] == nil {
 			f.wr = true
-			f.search()
+			f.searchCycles()
 		}
 	}
 }
 
-// edge is the i-th one to an operation; its record is nil if that is none. It is false behind the last.
-func (f *feedFlows) edge(op *sim.Op, i int) (feedEdge, bool) {
+// edgeAt is the i-th one to an operation; its record is nil if that is none. It is false behind the last.
+func (f *feedFlows) edgeAt(op *sim.Op, i int) (feedEdge, bool) {
 	in := op.Input.(*feedTxn)
 	d, _ := op.Output.(*feedDone)
 	if d != nil && f.wr {
 		if i < len(d.polled) {
 			r := d.polled[i].record
-			if r.aborted() || r.twice || r.by == op {
+			if r.isAborted() || r.twice || r.by == op {
 				r = nil
 			}
 			return feedEdge{record: r}, true
@@ -90,29 +90,29 @@ func (f *feedFlows) edge(op *sim.Op, i int) (feedEdge, bool) {
 	return feedEdge{}, true
 }
 
-// search goes depth first from each operation to those that it comes after. If there is no circle, then to commit as early as
+// searchCycles goes depth first from each operation to those that it comes after. If there is no circle, then to commit as early as
 // possible is fair to all: whoever ends before that comes after something too late.
-func (f *feedFlows) search() {
+func (f *feedFlows) searchCycles() {
 	f.round++
 	for _, op := range f.ops {
 		if in, ok := op.Input.(*feedTxn); !ok || in.round == f.round {
 			continue
 		}
-		f.enter(op)
+		f.enterOp(op)
 		for len(f.path) > 0 {
 			f.advance(&f.path[len(f.path)-1])
 		}
 	}
 }
 
-func (f *feedFlows) enter(op *sim.Op) {
+func (f *feedFlows) enterOp(op *sim.Op) {
 	op.Input.(*feedTxn).feedVisit = feedVisit{round: f.round, open: true, early: op.Call}
 	f.path = append(f.path, feedStep{op: op})
 }
 
 func (f *feedFlows) advance(at *feedStep) {
 	in := at.op.Input.(*feedTxn)
-	e, ok := f.edge(at.op, at.next)
+	e, ok := f.edgeAt(at.op, at.next)
 	if !ok {
 		in.open = false
 		f.path = f.path[:len(f.path)-1]
@@ -125,21 +125,21 @@ func (f *feedFlows) advance(at *feedStep) {
 	before := e.record.by.Input.(*feedTxn)
 	switch {
 	case before.round != f.round:
-		f.enter(e.record.by) // and look at this edge again
+		f.enterOp(e.record.by) // and look at this edge again
 		return
 	case before.open:
-		f.circle(e.record.by)
+		f.describeCycle(e.record.by)
 	case e.after != nil && f.options.Level != checkers.StrictSerializable: // offsets need not be in the order of time
 	case at.op.Outcome != sim.Pending && before.early > at.op.Return && (e.after == nil || at.op.Outcome == sim.OK):
-		f.tooLate(at.op, e)
+		f.describeLateOp(at.op, e)
 	case before.early > in.early:
 		in.early, in.via = before.early, e
 	}
 	at.next++
 }
 
-// circle tells of the shortest one that an operation is in.
-func (f *feedFlows) circle(op *sim.Op) {
+// describeCycle tells of the shortest one that an operation is in.
+func (f *feedFlows) describeCycle(op *sim.Op) {
 	anomaly := flowCircle
 	if !f.wr {
 		anomaly = writeCircle
@@ -153,7 +153,7 @@ func (f *feedFlows) circle(op *sim.Op) {
 	for next := []*sim.Op{op}; ; next = next[1:] {
 		at := next[0]
 		for i := 0; ; i++ {
-			e, ok := f.edge(at, i)
+			e, ok := f.edgeAt(at, i)
 			if !ok {
 				break
 			}
@@ -165,7 +165,7 @@ func (f *feedFlows) circle(op *sim.Op) {
 				for ; at != op; at = after[at] {
 					chain = append(chain, why[at])
 				}
-				f.find(anomaly, func() string { return flowText(chain, op) }, senders(chain)...)
+				f.reportAnomaly(anomaly, func() string { return flowText(chain, op) }, listSenders(chain)...)
 				return
 			} else if after[by] == nil {
 				after[by], why[by] = at, e
@@ -175,8 +175,8 @@ func (f *feedFlows) circle(op *sim.Op) {
 	}
 }
 
-// tooLate tells of an operation that ended before the one began from which an edge leads to it.
-func (f *feedFlows) tooLate(op *sim.Op, last feedEdge) {
+// describeLateOp tells of an operation that ended before the one began from which an edge leads to it.
+func (f *feedFlows) describeLateOp(op *sim.Op, last feedEdge) {
 	chain := []feedEdge{last}
 	for via := last.record.by.Input.(*feedTxn).via; via.record != nil; via = via.record.by.Input.(*feedTxn).via {
 		chain = append(chain, via)
@@ -192,12 +192,12 @@ func (f *feedFlows) tooLate(op *sim.Op, last feedEdge) {
 	} else {
 		anomaly += "-realtime"
 	}
-	f.find(anomaly, func() string {
+	f.reportAnomaly(anomaly, func() string {
 		return flowText(chain, op) + fmt.Sprintf("; but that ended in step %d, before %v began in step %d", op.Return, first.Client, first.Call)
-	}, append(senders(chain), op)...)
+	}, append(listSenders(chain), op)...)
 }
 
-func senders(chain []feedEdge) (ops []*sim.Op) {
+func listSenders(chain []feedEdge) (ops []*sim.Op) {
 	for _, e := range chain {
 		ops = append(ops, e.record.by)
 	}

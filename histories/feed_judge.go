@@ -67,8 +67,8 @@ type feedRecord struct {
 	index  int     // of that in the log's order
 }
 
-// isAt tells that a record is at an offset.
-func (r *feedRecord) isAt(offset int64) {
+// noteOffset tells that a record is at an offset.
+func (r *feedRecord) noteOffset(offset int64) {
 	switch {
 	case offset == unknownOffset || offset == r.offset:
 		return
@@ -81,11 +81,11 @@ func (r *feedRecord) isAt(offset int64) {
 	r.log.again = append(r.log.again, feedSpot{offset, r})
 }
 
-// aborted is whether nobody should see a record. Nobody has to, in any case.
-func (r *feedRecord) aborted() bool { return r.by == nil || r.by.Outcome == sim.Fail }
+// isAborted is whether nobody should see a record. Nobody has to, in any case.
+func (r *feedRecord) isAborted() bool { return r.by == nil || r.by.Outcome == sim.Fail }
 
-// find is the index of the first record from an offset on.
-func (l *feedLog) find(offset int64) int {
+// indexFrom is the index of the first record from an offset on.
+func (l *feedLog) indexFrom(offset int64) int {
 	i, _ := slices.BinarySearchFunc(l.order, offset, func(s feedSpot, o int64) int { return cmp.Compare(s.offset, o) })
 	return i
 }
@@ -106,13 +106,13 @@ type feedJudge struct {
 	within   []feedWithin
 }
 
-// notes say what is allowed, and worth knowing.
-func (j *feedJudge) notes() (notes []string) {
+// collectNotes say what is allowed, and worth knowing.
+func (j *feedJudge) collectNotes() (notes []string) {
 	if j.unseen.count > 0 {
 		notes = append(notes, j.unseen.String())
 	}
 	if j.repeated > 0 {
-		notes = append(notes, fmt.Sprintf("duplicates that may be there: %d", j.repeated))
+		notes = append(notes, fmt.Sprintf("permitted duplicates: %d", j.repeated))
 	}
 	return notes
 }
@@ -125,14 +125,14 @@ type feedUnseen struct {
 }
 
 func (u *feedUnseen) String() string {
-	text := fmt.Sprintf("unseen: nobody has polled %s of %v", spotText(u.first.offset, u.first), u.first.log)
+	text := fmt.Sprintf("unseen: no consumer polled %s of %v", spotText(u.first.offset, u.first), u.first.log)
 	if u.count > 1 {
 		text += fmt.Sprintf(", nor %d others", u.count-1)
 	}
 	if u.taken {
-		text += ", unless an operation of unknown outcome has"
+		text += ", unless an operation of unknown outcome did"
 	}
-	return text + "; it is a violation if readers came to the end (--read-to-end)"
+	return text + "; this is a violation if consumers read to the end (--read-to-end)"
 }
 
 // feedFinding is the first anomaly of its kind.
@@ -142,7 +142,7 @@ type feedFinding struct {
 	count int
 }
 
-func (j *feedJudge) find(anomaly string, why func() string, ops ...*sim.Op) {
+func (j *feedJudge) reportAnomaly(anomaly string, why func() string, ops ...*sim.Op) {
 	f := j.found[anomaly]
 	if f == nil {
 		f = &feedFinding{text: why()}
@@ -156,7 +156,7 @@ func (j *feedJudge) find(anomaly string, why func() string, ops ...*sim.Op) {
 	f.count++
 }
 
-func (j *feedJudge) judge() checkers.Result {
+func (j *feedJudge) checkHistory() checkers.Result {
 	for _, op := range j.ops {
 		if in, ok := op.Input.(*feedTxn); ok {
 			for _, m := range in.mops {
@@ -167,37 +167,37 @@ func (j *feedJudge) judge() checkers.Result {
 		}
 	}
 	for _, op := range j.ops {
-		j.sees(op)
+		j.checkPolledRecords(op)
 	}
 	for _, op := range j.ops {
-		j.keeps(op)
+		j.markKept(op)
 	}
 	for _, l := range j.logs {
-		j.arrange(l)
+		j.sortLog(l)
 	}
 	j.readers = make(map[sim.NodeID]*feedReader)
 	for _, op := range j.ops {
-		j.follow(op)
+		j.followProcess(op)
 	}
 	for _, l := range j.logs {
-		j.complete(l)
+		j.checkLostRecords(l)
 	}
-	if !j.uncommitted() {
-		j.flows()
+	if !j.allowsUncommitted() {
+		j.buildFlows()
 	}
-	j.offsetsListed()
-	return j.result()
+	j.checkListedOffsets()
+	return j.buildResult()
 }
 
-// uncommitted is whether pollers may see what is not committed yet, or never will be.
-func (j *feedJudge) uncommitted() bool { return j.options.Level == checkers.ReadUncommitted }
+// allowsUncommitted is whether pollers may see what is not committed yet, or never will be.
+func (j *feedJudge) allowsUncommitted() bool { return j.options.Level == checkers.ReadUncommitted }
 
-func (j *feedJudge) result() checkers.Result {
+func (j *feedJudge) buildResult() checkers.Result {
 	if len(j.found) == 0 {
 		if !j.any {
 			return checkers.Result{Detail: "nothing was checked: no record is known to be in a log"}
 		}
-		return checkers.Result{Verdict: checkers.Valid, Detail: strings.Join(j.notes(), "\n")}
+		return checkers.Result{Verdict: checkers.Valid, Detail: strings.Join(j.collectNotes(), "\n")}
 	}
 	r := checkers.Result{Verdict: checkers.Invalid}
 	var names, texts []string
@@ -225,13 +225,13 @@ func (j *feedJudge) result() checkers.Result {
 		}
 	}
 	slices.SortFunc(r.Ops, func(a, b *sim.Op) int { return cmp.Compare(a.Call, b.Call) })
-	r.Anomaly, r.Detail = strings.Join(names, ", "), strings.Join(append(texts, j.notes()...), "\n")
+	r.Anomaly, r.Detail = strings.Join(names, ", "), strings.Join(append(texts, j.collectNotes()...), "\n")
 	return r
 }
 
-// sees goes through what an operation has polled. Pollers get nothing that they must not see, whatever becomes of their own
+// checkPolledRecords goes through what an operation has polled. Pollers get nothing that they must not see, whatever becomes of their own
 // transaction. Here is where it turns out that others of unknown outcome took effect.
-func (j *feedJudge) sees(op *sim.Op) {
+func (j *feedJudge) checkPolledRecords(op *sim.Op) {
 	d, ok := op.Output.(*feedDone)
 	if !ok {
 		return
@@ -246,20 +246,20 @@ func (j *feedJudge) sees(op *sim.Op) {
 		if r.reader == nil {
 			r.reader = op
 		}
-		r.isAt(p.offset)
+		r.noteOffset(p.offset)
 		j.any = true
 		switch w := r.by; {
 		case w == nil:
-			j.find(unexpectedRecord, text("which nobody sent"), op)
+			j.reportAnomaly(unexpectedRecord, text("which no producer sent"), op)
 		case w == op:
-			if !j.uncommitted() {
-				j.find(precommittedRead, text("which it sends in the same operation, and has not committed yet"), op)
+			if !j.allowsUncommitted() {
+				j.reportAnomaly(precommittedRead, text("which it sends in the same operation, and has not committed yet"), op)
 			}
 		case op.Return < w.Call:
-			j.find(unexpectedRecord, text(fmt.Sprintf("which %v sends only in step %d", w.Client, w.Call)), op, w)
+			j.reportAnomaly(unexpectedRecord, text(fmt.Sprintf("which %v sends only in step %d", w.Client, w.Call)), op, w)
 		case w.Outcome == sim.Fail:
-			if !j.uncommitted() {
-				j.find(abortedRead, text(fmt.Sprintf("which %v failed to send in step %d", w.Client, w.Return)), w, op)
+			if !j.allowsUncommitted() {
+				j.reportAnomaly(abortedRead, text(fmt.Sprintf("which %v failed to send in step %d", w.Client, w.Return)), w, op)
 			}
 		case !r.twice:
 			w.Input.(*feedTxn).seen = true
@@ -267,8 +267,8 @@ func (j *feedJudge) sees(op *sim.Op) {
 	}
 }
 
-// keeps tells of what an operation has certainly sent. One of unknown outcome sent all, or nothing.
-func (j *feedJudge) keeps(op *sim.Op) {
+// markKept tells of what an operation has certainly sent. One of unknown outcome sent all, or nothing.
+func (j *feedJudge) markKept(op *sim.Op) {
 	in, ok := op.Input.(*feedTxn)
 	if !ok {
 		return
@@ -290,13 +290,13 @@ func (j *feedJudge) keeps(op *sim.Op) {
 		if m.record != nil && (op.Outcome == sim.OK || d.offsets[i] != unknownOffset) {
 			j.any = true
 			m.record.kept = true
-			m.record.isAt(d.offsets[i])
+			m.record.noteOffset(d.offsets[i])
 		}
 	}
 }
 
-// arrange puts a log in order.
-func (j *feedJudge) arrange(l *feedLog) {
+// sortLog puts a log in order.
+func (j *feedJudge) sortLog(l *feedLog) {
 	l.order = make([]feedSpot, 0, len(l.records)+len(l.again))
 	for _, r := range l.records {
 		if r.offset == unknownOffset {
@@ -317,13 +317,13 @@ func (j *feedJudge) arrange(l *feedLog) {
 		case j.options.AtLeastOnce || s.record.twice:
 			j.repeated++
 		default:
-			j.find(duplicateRecord, func() string {
+			j.reportAnomaly(duplicateRecord, func() string {
 				return fmt.Sprintf("%s is at %d and at %d of %v", quote(s.record.name), s.record.offset, s.offset, l)
 			}, s.record.by, s.record.reader)
 		}
 		if i > 0 && l.order[i-1].offset == s.offset {
 			was := l.order[i-1].record
-			j.find(inconsistentOffset, func() string {
+			j.reportAnomaly(inconsistentOffset, func() string {
 				return fmt.Sprintf("both %s and %s are at %d of %v", quote(was.name), quote(s.record.name), s.offset, l)
 			}, was.by, was.reader, s.record.by, s.record.reader)
 		}
@@ -355,8 +355,8 @@ type feedWithin struct {
 	exempt bool  // this log was assigned anew meanwhile
 }
 
-// follow goes on with a process, whose operations come one after the other.
-func (j *feedJudge) follow(op *sim.Op) {
+// followProcess goes on with a process, whose operations come one after the other.
+func (j *feedJudge) followProcess(op *sim.Op) {
 	p := j.readers[op.Client]
 	if p == nil {
 		p = &feedReader{at: make(map[*feedLog]feedPlacing), whole: make(map[*feedLog]bool), sent: make(map[*feedLog]*feedRecord)}
@@ -365,23 +365,23 @@ func (j *feedJudge) follow(op *sim.Op) {
 	switch in := op.Input.(type) {
 	case *feedPlace:
 		if op.Outcome != sim.Fail {
-			if j.moved(p) {
+			if j.mayHaveMoved(p) {
 				clear(p.at)
 			}
 			p.move(in, op.Outcome == sim.OK)
 		}
 	case *feedTxn:
 		if d, ok := op.Output.(*feedDone); ok {
-			j.polls(p, op, d)
+			j.checkPollOrder(p, op, d)
 			j.findRepeats(op, d)
 			j.noteFinalPoll(p, op, d)
-			j.sends(p, op, d)
+			j.checkSendOrder(p, op, d)
 		}
 	}
 }
 
-// moved is whether a group may have moved a process since its last operation.
-func (j *feedJudge) moved(p *feedReader) bool {
+// mayHaveMoved is whether a group may have moved a process since its last operation.
+func (j *feedJudge) mayHaveMoved(p *feedReader) bool {
 	return p.mode == "subscribe" || p.mode == "" && j.subscribed
 }
 
@@ -400,28 +400,28 @@ func (p *feedReader) move(to *feedPlace, certain bool) {
 	}
 }
 
-// polls checks that what an operation polls goes on where its process was, without gaps. Groups move what is assigned to
+// checkPollOrder checks that what an operation polls goes on where its process was, without gaps. Groups move what is assigned to
 // their members whenever anybody comes or goes, so subscribers may begin each operation anywhere.
 //
 // Who fails goes back to where it was, and begins there again.
-func (j *feedJudge) polls(p *feedReader, op *sim.Op, d *feedDone) {
-	free := j.moved(p)
+func (j *feedJudge) checkPollOrder(p *feedReader, op *sim.Op, d *feedDone) {
+	free := j.mayHaveMoved(p)
 	j.within = j.within[:0]
 	for _, o := range d.txn.from {
-		j.within = append(j.within, feedWithin{log: o.log, place: feedPlacing{max(o.offset, 0) - 1, o.log.find(o.offset) - 1, nil}, known: true, poll: -1})
+		j.within = append(j.within, feedWithin{log: o.log, place: feedPlacing{max(o.offset, 0) - 1, o.log.indexFrom(o.offset) - 1, nil}, known: true, poll: -1})
 	}
 	var w *feedWithin
 	for _, polled := range d.polled {
 		r := polled.record
-		if r.aborted() {
+		if r.isAborted() {
 			continue
 		}
 		if w == nil || w.log != r.log {
-			w = j.enter(p, r.log, d, free)
+			w = j.enterLog(p, r.log, d, free)
 		}
-		here, ok := r.placed(polled.offset, op)
+		here, ok := r.polledPlace(polled.offset, op)
 		if ok && w.known && !w.exempt {
-			j.step(op, w, here, r)
+			j.checkSuccessor(op, w, here, r)
 		}
 		if ok && !w.known && !free && here.index == 0 {
 			p.whole[r.log] = true
@@ -449,8 +449,8 @@ func (j *feedJudge) polls(p *feedReader, op *sim.Op, d *feedDone) {
 	}
 }
 
-// enter is where an operation is in a log.
-func (j *feedJudge) enter(p *feedReader, l *feedLog, d *feedDone, free bool) *feedWithin {
+// enterLog is where an operation is in a log.
+func (j *feedJudge) enterLog(p *feedReader, l *feedLog, d *feedDone, free bool) *feedWithin {
 	i := slices.IndexFunc(j.within, func(w feedWithin) bool { return w.log == l })
 	if i < 0 {
 		i = len(j.within)
@@ -463,16 +463,16 @@ func (j *feedJudge) enter(p *feedReader, l *feedLog, d *feedDone, free bool) *fe
 	return &j.within[i]
 }
 
-// placed is where an operation has polled a record.
-func (r *feedRecord) placed(offset int64, by *sim.Op) (feedPlacing, bool) {
+// polledPlace is where an operation has polled a record.
+func (r *feedRecord) polledPlace(offset int64, by *sim.Op) (feedPlacing, bool) {
 	if offset == r.offset || offset == unknownOffset {
 		return feedPlacing{r.offset, r.index, by}, r.offset != unknownOffset
 	}
-	return feedPlacing{offset, r.log.find(offset), by}, true
+	return feedPlacing{offset, r.log.indexFrom(offset), by}, true
 }
 
-// step checks that one record follows another.
-func (j *feedJudge) step(op *sim.Op, w *feedWithin, to feedPlacing, r *feedRecord) {
+// checkSuccessor checks that one record follows another.
+func (j *feedJudge) checkSuccessor(op *sim.Op, w *feedWithin, to feedPlacing, r *feedRecord) {
 	back, skip := innerPollBack, innerPollSkip
 	if w.poll < 0 {
 		back, skip = pollBack, pollSkip
@@ -482,25 +482,25 @@ func (j *feedJudge) step(op *sim.Op, w *feedWithin, to feedPlacing, r *feedRecor
 		return func() string {
 			was := fmt.Sprintf("after %d", from.offset)
 			if from.by == nil {
-				was = fmt.Sprintf("asking for what is from %d on", from.offset+1)
+				was = fmt.Sprintf("starting at offset %d", from.offset+1)
 			}
 			return fmt.Sprintf("%v polls %s of %v in step %d, %s%s", op.Client, spotText(to.offset, r), w.log, op.Return, was, next)
 		}
 	}
 	if to.offset <= from.offset {
-		j.find(back, text(""), from.by, op)
+		j.reportAnomaly(back, text(""), from.by, op)
 		return
 	}
 	for _, s := range w.log.order[from.index+1 : to.index] {
-		if s.offset > from.offset && s.offset < to.offset && !s.record.aborted() {
-			j.find(skip, text(", and so skips "+spotText(s.offset, s.record)), from.by, s.record.by, op)
+		if s.offset > from.offset && s.offset < to.offset && !s.record.isAborted() {
+			j.reportAnomaly(skip, text(", and so skips "+spotText(s.offset, s.record)), from.by, s.record.by, op)
 			return
 		}
 	}
 }
 
-// sends checks that what a process sends is in the order in which it sent it.
-func (j *feedJudge) sends(p *feedReader, op *sim.Op, d *feedDone) {
+// checkSendOrder checks that what a process sends is in the order in which it sent it.
+func (j *feedJudge) checkSendOrder(p *feedReader, op *sim.Op, d *feedDone) {
 	if op.Outcome == sim.Fail || op.Outcome != sim.OK && !d.txn.seen {
 		return
 	}
@@ -514,7 +514,7 @@ func (j *feedJudge) sends(p *feedReader, op *sim.Op, d *feedDone) {
 			if was.by == op {
 				anomaly = innerSendBack
 			}
-			j.find(anomaly, func() string {
+			j.reportAnomaly(anomaly, func() string {
 				return fmt.Sprintf("%v sends %s to %v, and then %s", op.Client, spotText(was.offset, was), r.log, spotText(r.offset, r))
 			}, was.by, op)
 		}
@@ -525,28 +525,28 @@ func (j *feedJudge) sends(p *feedReader, op *sim.Op, d *feedDone) {
 	}
 }
 
-// complete looks for what nobody has polled. A record before one that was polled is lost, unless a poll of which nobody
+// checkLostRecords looks for what nobody has polled. A record before one that was polled is lost, unless a poll of which nobody
 // knows what it got may have had it. One behind all that were polled is only lost if readers came to the end.
-func (j *feedJudge) complete(l *feedLog) {
+func (j *feedJudge) checkLostRecords(l *feedLog) {
 	for _, r := range l.records {
 		if !r.kept || r.reader != nil {
 			continue
 		}
 		text := func(why string) func() string {
 			return func() string {
-				return fmt.Sprintf("%v sent %s to %v in step %d, and nobody has polled it%s", r.by.Client, spotText(r.offset, r), l, r.by.Return, why)
+				return fmt.Sprintf("%v sent %s to %v in step %d, and no consumer polled it%s", r.by.Client, spotText(r.offset, r), l, r.by.Return, why)
 			}
 		}
 		below := r.offset != unknownOffset && r.offset < l.top
 		switch {
 		case below && (j.options.ReadToEnd || r.offset < l.thorough || r.by.Call >= j.open):
-			j.find(lostWrite, text(fmt.Sprintf(", though somebody got as far as %d", l.top)), r.by)
+			j.reportAnomaly(lostWrite, text(fmt.Sprintf(", though a consumer reached offset %d", l.top)), r.by)
 			continue
 		case j.options.ReadToEnd:
-			j.find(unseenRecord, text(""), r.by)
+			j.reportAnomaly(unseenRecord, text(""), r.by)
 			continue
 		case l.final != nil && r.by.Return < l.final.Call && (l.reread || r.by.Call >= j.open):
-			j.find(unseenRecord, text(fmt.Sprintf(", though the final polls began only in step %d", l.final.Call)), r.by, l.final)
+			j.reportAnomaly(unseenRecord, text(fmt.Sprintf(", though the final polls began only in step %d", l.final.Call)), r.by, l.final)
 			continue
 		case below:
 			j.unseen.taken = true
@@ -557,9 +557,9 @@ func (j *feedJudge) complete(l *feedLog) {
 	}
 }
 
-// offsetsListed checks that no group is said to be further than somebody has committed, or who begins there leaves out what
+// checkListedOffsets checks that no group is said to be further than somebody has committed, or who begins there leaves out what
 // nobody has processed. The offset may be that of the last record or of the next one, and an old one does no harm.
-func (j *feedJudge) offsetsListed() {
+func (j *feedJudge) checkListedOffsets() {
 	type commit struct {
 		call    uint64
 		highest int64 // of all up to this one
@@ -590,8 +590,8 @@ func (j *feedJudge) offsetsListed() {
 				highest = all[i-1].highest
 			}
 			if o.offset > highest+1 {
-				j.find(uncommittedOffset, func() string {
-					return fmt.Sprintf("%v is told in step %d that %d of %v is committed; the highest that anybody has committed is %d",
+				j.reportAnomaly(uncommittedOffset, func() string {
+					return fmt.Sprintf("%v is told in step %d that %d of %v is committed; the highest committed offset is %d",
 						op.Client, op.Return, o.offset, o.log, highest)
 				}, op)
 			}

@@ -14,12 +14,12 @@ func (j *feedJudge) findRepeats(op *sim.Op, d *feedDone) {
 	for _, p := range d.polled {
 		r := p.record
 		mayRepeat := p.offset == unknownOffset && (j.options.AtLeastOnce || r.twice) || slices.Contains(d.rebalanced, r.log)
-		if mayRepeat || r.offset != unknownOffset && !r.aborted() {
+		if mayRepeat || r.offset != unknownOffset && !r.isAborted() {
 			continue
 		}
 		spot := feedSpot{p.offset, r}
 		if seen[spot] {
-			j.find(innerPollBack, func() string {
+			j.reportAnomaly(innerPollBack, func() string {
 				return fmt.Sprintf("%v polls %s of %v twice in step %d", op.Client, spotText(p.offset, r), r.log, op.Return)
 			}, op)
 		}

@@ -181,11 +181,11 @@ func TestWhatIsAllowedIsTold(t *testing.T) {
 	_, r, err = check(t, "log", rows(joined(sends3, polls("1", "[0 1] [1 2]"), polls("2", "[0 1] [1 2] [2 3] [5 1]"))[:4]...), Options{})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, r)
-	require.Equal(t, "unseen: nobody has polled [2 3] of k; it is a violation if readers came to the end (--read-to-end)", r.Detail)
+	require.Equal(t, "unseen: no consumer polled [2 3] of k; this is a violation if consumers read to the end (--read-to-end)", r.Detail)
 	_, r, err = check(t, "log", rows(joined(sends3, polls("2", "[0 1] [1 2] [2 3] [5 1]"))...), Options{AtLeastOnce: true})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, r)
-	require.Equal(t, "duplicates that may be there: 1", r.Detail)
+	require.Equal(t, "permitted duplicates: 1", r.Detail)
 }
 
 // TestLogsInJSON has keys that are numbers in one place and texts in another, and fields that only logs have.

@@ -34,7 +34,7 @@ func (f *finals) checkFinalReads(r checkers.Result, ops []*sim.Op) checkers.Resu
 	if len(f.final) == 0 || r.Verdict == checkers.Invalid {
 		return r
 	}
-	present := presences(ops)
+	present := collectPresences(ops)
 	for op, a := range accesses(ops) {
 		if a.write || !f.final[op] || a.found && a.elements == nil {
 			continue
@@ -47,7 +47,7 @@ func (f *finals) checkFinalReads(r checkers.Result, ops []*sim.Op) checkers.Resu
 			if p.by.Return < op.Call && !has[p.element] {
 				return checkers.Result{
 					Verdict: checkers.Invalid, Property: r.Property, Anomaly: "lost element", Ops: []*sim.Op{p.by, op},
-					Detail: fmt.Sprintf("the final %v of %v (steps %d–%d) lacks %s, although %v of %v (steps %d–%d) was over before",
+					Detail: fmt.Sprintf("the final %v of %v (steps %d–%d) lacks %s, although %v of %v (steps %d–%d) completed earlier",
 						op.Input, op.Client, op.Call, op.Return, p.element, p.by.Input, p.by.Client, p.by.Call, p.by.Return),
 				}
 			}
@@ -62,8 +62,8 @@ type presence struct {
 	by      *sim.Op
 }
 
-// presences returns them by key. Reads of transactions prove nothing: at a weak level they may see what is rolled back later.
-func presences(ops []*sim.Op) map[string][]presence {
+// collectPresences returns them by key. Reads of transactions prove nothing: at a weak level they may see what is rolled back later.
+func collectPresences(ops []*sim.Op) map[string][]presence {
 	all := make(map[string][]presence)
 	index := make(map[element]int)
 	for op, a := range accesses(ops) {

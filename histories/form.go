@@ -103,7 +103,7 @@ func (f *forms) next() (form []byte, line int, err error) {
 				return f.pass(n), line, nil
 			}
 		default:
-			return nil, 0, problemf(f.line, `%q is no entry; one begins with "{"`, c)
+			return nil, 0, problemf(f.line, `%q is not an entry; an entry begins with "{"`, c)
 		}
 		if err != nil {
 			return nil, 0, f.cut(err)
@@ -289,7 +289,7 @@ func (f *forms) prefix(i int) (int, error) {
 	case next == '_':
 		return f.value(i + 2)
 	case next == '{', next == '"':
-		return 0, problemf(f.lineAt(i), "an entry is a set or a text; it should be a map")
+		return 0, problemf(f.lineAt(i), "an entry is a set or a string; it should be a map")
 	}
 	return f.atom(i + 1)
 }
@@ -381,7 +381,7 @@ func (f *forms) bracketed(i int) (int, error) {
 			}
 		}
 		if i > longest {
-			return 0, problemf(f.line, "the entry is longer than %d MiB, the most that one may have; a bracket or quote may be missing", longest>>20)
+			return 0, problemf(f.line, "the entry is longer than %d MiB, which is the limit; a bracket or quote may be missing", longest>>20)
 		}
 	}
 }
@@ -401,7 +401,7 @@ func (f *forms) quoted(i int) (int, error) {
 			return i, nil
 		}
 		if i > longest {
-			return 0, problemf(f.line, "a text is longer than %d MiB, the most that an entry may have; its last quote may be missing", longest>>20)
+			return 0, problemf(f.line, "a string is longer than %d MiB, the limit for an entry; its closing quote may be missing", longest>>20)
 		}
 	}
 }

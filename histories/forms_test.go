@@ -119,7 +119,7 @@ func TestFilesAsPeopleHaveThem(t *testing.T) {
 			ops := h.Ops
 			if len(ops) == 3 {
 				require.Equal(t, sim.Info, ops[0].Outcome)
-				require.Equal(t, []string{"taken as of unknown outcome, since their processes went on without an end: read of line 1"}, h.Notes)
+				require.Equal(t, []string{"outcome unknown, since the process continued without a completion: read of line 1"}, h.Notes)
 				ops = ops[1:]
 			}
 			require.Len(t, ops, 2, text)
@@ -153,11 +153,11 @@ func TestRunsAreJudgedByThemselves(t *testing.T) {
 	h, r, err := check(t, "register", run("1")+run("1")+run("1"), Options{})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, r)
-	require.Equal(t, []string{"the file has 3 runs, and each was judged by itself; this is run 1, from line 1 on"}, h.Notes)
+	require.Equal(t, []string{"the file has 3 runs, and each was checked separately; this is run 1, from line 1 on"}, h.Notes)
 	h, r, err = check(t, "register", run("1")+run("nil")+run("1"), Options{})
 	require.NoError(t, err)
 	require.Equal(t, "stale read", r.Anomaly)
-	require.Equal(t, []string{"the file has 3 runs, and each was judged by itself; this is run 2, from line 7 on"}, h.Notes)
+	require.Equal(t, []string{"the file has 3 runs, and each was checked separately; this is run 2, from line 7 on"}, h.Notes)
 }
 
 // TestRunsOfOneClient have neither times nor processes that tell them from the logs of clients, so they must make sense as runs.
@@ -168,9 +168,9 @@ func TestRunsOfOneClient(t *testing.T) {
 	h, r, err := check(t, "register", run("1")+run("1"), Options{})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, r)
-	require.Equal(t, []string{"the file has 2 runs, and each was judged by itself; this is run 1, from line 1 on"}, h.Notes)
+	require.Equal(t, []string{"the file has 2 runs, and each was checked separately; this is run 1, from line 1 on"}, h.Notes)
 	_, _, err = check(t, "register", run("1")+run("2"), Options{})
-	require.ErrorContains(t, err, "another log begins here, as of another client")
+	require.ErrorContains(t, err, "another client's log seems to begin here")
 }
 
 // TestTables have values of EDN and JSON, and texts, in their cells.
@@ -190,7 +190,7 @@ func TestTables(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, checkers.Unknown, r.Verdict, "null in a row: %v", r)
 	_, _, err = check(t, "register", "process,type,f\n0,invoke,write,1\n", Options{})
-	require.Equal(t, "line 2: a row has 4 cells, and there are 3 columns; a cell that has a ',' should stand in quotes", complaint(t, err))
+	require.Equal(t, "line 2: a row has 4 cells, and there are 3 columns; a cell that has a ',' should be quoted", complaint(t, err))
 }
 
 // TestSorted has files as viewers of logs and spreadsheets leave them: the latest first, or sorted by type.
@@ -282,7 +282,7 @@ func TestRunsInOneLog(t *testing.T) {
 	h, r, err := check(t, "register", run+run, Options{})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, r)
-	require.Equal(t, []string{"the file has 2 runs, and each was judged by itself; this is run 1, from line 3 on"}, h.Notes)
+	require.Equal(t, []string{"the file has 2 runs, and each was checked separately; this is run 1, from line 3 on"}, h.Notes)
 	_, r, err = check(t, "register", run+logOf("0\t:invoke\t:read\tnil\n0\t:ok\t:read\tnil\n", before)+run, Options{})
 	require.NoError(t, err)
 	require.Equal(t, "stale read", r.Anomaly)
@@ -298,7 +298,7 @@ func TestNamesOfClients(t *testing.T) {
 		ids = append(ids, op.Client)
 	}
 	require.Equal(t, []sim.NodeID{1, 2, 3, 0, 7}, ids)
-	require.Equal(t, []string{"processes by other names: n3 is 2 of line 1, n0 is :alice of line 1"}, h.Notes)
+	require.Equal(t, []string{"renamed processes: n3 is 2 of line 1, n0 is :alice of line 1"}, h.Notes)
 }
 
 // TestLogsOfClientsAreMerged finds what no client can see for itself, and does not find what only the order of the file shows.
@@ -316,7 +316,7 @@ func TestLogsOfClientsAreMerged(t *testing.T) {
 	h, r, err := check(t, "register", writer+reader(3, 4), Options{})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, r)
-	require.Equal(t, []string{"processes by other names: n1 is 0 of line 5", "the file has the logs of 2 clients, which were put in order by their times"}, h.Notes)
+	require.Equal(t, []string{"renamed processes: n1 is 0 of line 5", "the file has the logs of 2 clients, which were put in order by their times"}, h.Notes)
 	_, r, err = check(t, "register", writer+reader(4, 5), Options{})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, "at one time, what begins comes first: %v", r)
@@ -324,7 +324,7 @@ func TestLogsOfClientsAreMerged(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "stale read", r.Anomaly)
 	_, _, err = check(t, "register", strings.ReplaceAll(writer+reader(1, 2), `"time": `, `"index": `), Options{})
-	require.Equal(t, "line 5: another log begins here, as of another client; what of them happened first is known only if each entry has a time", complaint(t, err))
+	require.Equal(t, "line 5: another client's log seems to begin here; several logs can be ordered only if each entry has a time", complaint(t, err))
 }
 
 // TestClientsThatCountForThemselves have indices that begin anew for each, in a file that is in order.
@@ -340,7 +340,7 @@ func TestClientsThatCountForThemselves(t *testing.T) {
 `, Options{})
 	require.NoError(t, err)
 	require.Equal(t, checkers.Valid, r.Verdict, r)
-	require.Equal(t, []string{"the indices say nothing of the order, and were passed over"}, h.Notes)
+	require.Equal(t, []string{"the indices do not give an order, and were ignored"}, h.Notes)
 	require.Equal(t, uint64(8), h.Ops[2].Return)
 }
 

@@ -88,7 +88,7 @@ func (h *History) Count(o sim.Outcome) (n int) {
 func Check(in io.Reader, m *Model, o Options) (_ *History, _ checkers.Result, err error) {
 	var format Format
 	defer func() { err = withSample(err, m, format) }()
-	in, rewind, err := rewindable(in)
+	in, rewind, err := makeRewindable(in)
 	if err != nil {
 		return nil, checkers.Result{}, err
 	}
@@ -106,28 +106,28 @@ func Check(in io.Reader, m *Model, o Options) (_ *History, _ checkers.Result, er
 	if s, _, err = open(in, o); err != nil {
 		return nil, r, err
 	}
-	return judgeAll(s, format, m, o)
+	return checkWholeFile(s, format, m, o)
 }
 
 // judge reads one history, and judges it.
 func judge(s source, format Format, m *Model, o Options) (*History, checkers.Result, error) {
 	c := m.make(&o)
-	h, err := read(s, format, c)
+	h, err := readHistory(s, format, c)
 	if p, ok := err.(*problem); ok {
 		p.text = withTypeClash(p.text, c)
 	}
 	if err != nil {
 		return nil, checkers.Result{}, err
 	}
-	result := c.judge(h.Ops)
+	result := c.checkHistory(h.Ops)
 	if result.Verdict == checkers.Valid {
-		result = c.gap(h.Ops).apply(result, h)
+		result = c.findGap(h.Ops).applyTo(result, h)
 	}
 	if result.Verdict != checkers.Valid {
 		result.Detail = withTypeClash(result.Detail, c)
 	}
 	if l, ok := c.(linear); ok {
-		if m, ok := l.linear(); ok {
+		if m, ok := l.linearModel(); ok {
 			h.Linear = &m
 		}
 	}
@@ -135,7 +135,7 @@ func judge(s source, format Format, m *Model, o Options) (*History, checkers.Res
 		result.Detail += undecided(o.Budget)
 	}
 	if len(h.Ops) == 0 {
-		result.Detail = "the file has no operations, but for those of nemeses"
+		result.Detail = "the file has only nemesis operations"
 	}
 	return h, result, nil
 }
@@ -179,7 +179,7 @@ const DefaultBudget = 1_000_000
 
 // undecided is what to do about a search that has given up.
 func undecided(budget int) string {
-	const help = "; objects that have nothing to do with one another are judged one by one, if each has a key: [key value]"
+	const help = "; independent objects are checked separately if each has a key: [key value]"
 	if n := 10 * budgetOf(budget); n < math.MaxInt32 {
 		return fmt.Sprintf("\n--steps %d may decide it%s", n, help)
 	}

@@ -245,32 +245,32 @@ func TestBadFiles(t *testing.T) {
 	for _, c := range []struct{ name, model, text, want string }{
 		{"empty", "register", "", "it is empty; a history has at least one entry"},
 		{"blank", "register", " \n\n", "it is empty; a history has at least one entry"},
-		{"an empty list", "register", "[]", "there is no entry in it; a history has at least one"},
-		{"as Python prints it", "register", "[{'type': 'ok'}]", "line 1: its texts are in single quotes, as Python prints them; json.dumps writes JSON"},
+		{"an empty list", "register", "[]", "it has no entries; a history has at least one"},
+		{"as Python prints it", "register", "[{'type': 'ok'}]", "line 1: its strings are in single quotes, as Python prints them; json.dumps writes JSON"},
 		{"text", "register", "Hello", `line 1: "Hello" is neither EDN nor JSON, nor the header of a table with the fields type and f, and no line is an operation as in Jepsen's history.txt`},
 		{"cut in an entry", "register", w + "{:type :ok, :proc", "line 2: the file ends inside the entry that begins on line 2; it is cut off, or a bracket or quote is missing"},
 		{"cut in a text", "register", w + `{:type "o`, "line 2: the file ends inside the entry that begins on line 2; it is cut off, or a bracket or quote is missing"},
 		{"cut in a list", "register", "[" + w, "line 2: the file ends inside the list that begins on line 1; it is cut off, or a ']' is missing"},
 		{"cut in JSON", "register", `[{"type":"invoke","process":0,"f":"read"},` + "\n", "line 2: the file ends inside the list that begins on line 1; it is cut off, or a ']' is missing"},
-		{"more than a list", "register", "[" + w + "]\n" + w, "line 3: another log begins here, as of another client; what of them happened first is known only if each entry has a time"},
+		{"more than a list", "register", "[" + w + "]\n" + w, "line 3: another client's log seems to begin here; several logs can be ordered only if each entry has a time"},
 		{"brackets", "register", w + "{:type (:ok]}", `line 2: not EDN: in the field "type", there is a ']' where a value should be`},
-		{"no entry", "register", w + "\n7", `line 3: '7' is no entry; one begins with "{"`},
+		{"no entry", "register", w + "\n7", `line 3: '7' is not an entry; an entry begins with "{"`},
 		{"a key without a value", "register", w + "{:type}", "line 2: not EDN: a map has a key without a value; its last item is :type"},
-		{"not JSON", "register", "{\"type\":\"invoke\",\n\"process\":zero}", "line 2: not JSON: in the field \"process\", reading stops at `zero}`; JSON has names and strings in double quotes, null for nothing, and commas between items but none after the last"},
+		{"not JSON", "register", "{\"type\":\"invoke\",\n\"process\":zero}", "line 2: not JSON: in the field \"process\", reading stops at `zero}`; JSON has names and strings in double quotes, null for no value, and commas between items but none after the last"},
 		{"twice in JSON", "register", `{"type":"invoke","type":"ok","process":0}`, `line 1: not JSON: the field "type" appears twice`},
-		{"no process", "register", w + "{:type :ok, :f :write}", "line 2: there is no process, and no open write that this could end; it should be a number from 0 on, or nemesis"},
-		{"a strange process", "register", "{:type :invoke, :f :read, :process 1.5}", "line 1: the process is 1.5; it should be a number from 0 on, or nemesis"},
+		{"no process", "register", w + "{:type :ok, :f :write}", "line 2: there is no process, and no open write that this could end; it should be a non-negative integer, or nemesis"},
+		{"a strange process", "register", "{:type :invoke, :f :read, :process 1.5}", "line 1: the process is 1.5; it should be a non-negative integer, or nemesis"},
 		{"no type", "register", "{:process 0, :f :read}", `line 1: the field "type" (invoke, ok, fail or info) is missing; the entry has process, f`},
 		{"a strange type", "register", w + "{:type :done, :process 0, :f :write}", `line 2: the type is "done"; it should be invoke, ok, fail or info`},
 		{"an unknown operation", "register", "{:type :invoke, :process 0, :f :cas, :value [1 2]}", `line 1: f is "cas"; this model has read, write`},
-		{"an end without a beginning", "register", "\n{:type :ok, :process 4, :f :read}" + w, "line 2: ok of read by process 4, which has invoked nothing; what was before the first line cannot be known, so the file should begin where the run does"},
+		{"an end without a beginning", "register", "\n{:type :ok, :process 4, :f :read}" + w, "line 2: ok of read by process 4, which has invoked nothing; the file should begin at the start of the run"},
 		{"two ends", "register", w + "{:type :ok, :process 0, :f :write}\n{:type :ok, :process 0, :f :write}", "line 3: ok of write by process 0, which has nothing open; an invoke should come before it"},
-		{"two at once", "register", w + "{:type :invoke, :process 0, :f :write, :value 2}\n{:type :ok, :process 0, :f :write, :value 1}", "line 3: ok of write 1 by process 0, whose write 2 of line 2 is open; what does many things at a time should be many processes"},
+		{"two at once", "register", w + "{:type :invoke, :process 0, :f :write, :value 2}\n{:type :ok, :process 0, :f :write, :value 1}", "line 3: ok of write 1 by process 0, whose write 2 of line 2 is open; concurrent operations need separate processes"},
 		{"another end", "register", w + "{:type :ok, :process 0, :f :read}", "line 2: ok of read by process 0, whose write of line 1 is open; the two should be the same"},
 		{"messages alone", "register", "{\"level\": \"info\"}\n{\"level\": \"info\"}", `line 1: the field "type" (invoke, ok, fail or info) is missing; the entry has level`},
-		{"a set", "register", w + "#{1 2}", "line 2: an entry is a set or a text; it should be a map"},
-		{"strange index", "register", "{:index :a, :type :invoke, :process 0, :f :read}", "line 1: the index is :a; it should be a number from 0 on"},
-		{"a write of a map", "register", "{:type :invoke, :process 0, :f :write, :value {1 2}}", `line 1: in the field "value": write of a map; it should be a number or a text, or [key value]`},
+		{"a set", "register", w + "#{1 2}", "line 2: an entry is a set or a string; it should be a map"},
+		{"strange index", "register", "{:index :a, :type :invoke, :process 0, :f :read}", "line 1: the index is :a; it should be a non-negative integer"},
+		{"a write of a map", "register", "{:type :invoke, :process 0, :f :write, :value {1 2}}", `line 1: in the field "value": write of a map; it should be a number or a string, or [key value]`},
 		{"a swap of one", "cas-register", "{:type :invoke, :process 0, :f :cas, :value [1]}", `line 1: in the field "value": cas of a list; it should be [from to], or [key [from to]]`},
 		{"another key", "register", "{:type :invoke, :process 0, :f :read, :value [x nil]}\n{:type :ok, :process 0, :f :read, :value [y 1]}", `line 2: in the field "value": the result is a list; it should be [x value], as in the invocation`},
 		{"no transaction", "list-append", "{:type :invoke, :process 0, :f :txn, :value 7}", `line 1: in the field "value": a transaction is 7; it should be a list of [append key element] or [r key list]`},
@@ -286,8 +286,8 @@ func TestBadFiles(t *testing.T) {
 		{"left out without an end", "register", w + strings.Repeat("#_", 1_000_000), "line 2: values are nested more than 100 deep"},
 		{"metadata of metadata", "register", w + strings.Repeat("^", 1_000_000), "line 2: values are nested more than 100 deep"},
 		{"nested JSON", "register", `{"value":` + strings.Repeat("[", 300) + strings.Repeat("]", 300) + "}", "line 1: not JSON: values are nested more than 100 deep"},
-		{"a long entry", "register", w + strings.Repeat("{", longest+10), "line 2: the entry is longer than 64 MiB, the most that one may have; a bracket or quote may be missing"},
-		{"a long line", "register", "0 :invoke :read nil\n" + strings.Repeat("0", longest+(1<<20)), "line 2: the line is longer than 64 MiB, the most that one may have"},
+		{"a long entry", "register", w + strings.Repeat("{", longest+10), "line 2: the entry is longer than 64 MiB, which is the limit; a bracket or quote may be missing"},
+		{"a long line", "register", "0 :invoke :read nil\n" + strings.Repeat("0", longest+(1<<20)), "line 2: the line is longer than 64 MiB, which is the limit"},
 		{"a log that is cut off", "register", "INFO  jepsen.util - 0\t:invoke\t:write\t[", "line 1: the value of an operation is cut off or not EDN: a ']' is missing; it should be: process, :type, :f and value"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -308,9 +308,9 @@ func complaint(t *testing.T, err error) string {
 // TestMemoryIsGuarded holds that a history may take half of what there is, and judging it the other half.
 func TestMemoryIsGuarded(t *testing.T) {
 	g := guard{read: 3 << 30}
-	require.NoError(t, g.compare(4<<30, 4<<30))
-	require.EqualError(t, g.compare(4<<30, 1<<30), "the history is too long for this machine: 3072 MiB of it take 4096 MiB of memory, and 1024 MiB are free; judge a part of it, or each key by itself")
-	require.NoError(t, g.take(lookEvery), "this test is small")
+	require.NoError(t, g.checkMemory(4<<30, 4<<30))
+	require.EqualError(t, g.checkMemory(4<<30, 1<<30), "the history is too long for this machine: 3072 MiB of it take 4096 MiB of memory, and 1024 MiB are free; check a part of it, or each key separately")
+	require.NoError(t, g.countBytes(lookEvery), "this test is small")
 	require.Equal(t, g.read, g.seen)
 	free := freeMemory(0)
 	require.Positive(t, free)

@@ -15,21 +15,21 @@ type generate struct{}
 
 func (generate) String() string { return "generate" }
 
-func (c *ids) input(e *entry) (any, error) {
+func (c *ids) parseInput(e *entry) (any, error) {
 	if e.f != "generate" {
-		return nil, unknownF(e, "generate")
+		return nil, unknownOperation(e, "generate")
 	}
 	return generate{}, nil
 }
 
-func (c *ids) output(e *entry, _ *sim.Op) (any, error) {
+func (c *ids) parseOutput(e *entry, _ *sim.Op) (any, error) {
 	if e.value.isNull() {
 		return nil, fmt.Errorf("generate returns %s; it should be an id", e.value)
 	}
 	return e.value.whole(), nil
 }
 
-func (c *ids) judge(ops []*sim.Op) checkers.Result {
+func (c *ids) checkHistory(ops []*sim.Op) checkers.Result {
 	r := checkers.Result{Property: `always "no id is generated twice"`, Detail: "no id was generated"}
 	by := make(map[string]*sim.Op)
 	for _, op := range ops {
@@ -47,7 +47,7 @@ func (c *ids) judge(ops []*sim.Op) checkers.Result {
 	return r
 }
 
-func (c *ids) gap(ops []*sim.Op) gap {
+func (c *ids) findGap(ops []*sim.Op) gap {
 	if countOK[generate](ops) == 1 {
 		return gap{missing: "only one id was generated"}
 	}
@@ -61,23 +61,23 @@ type echo string
 
 func (e echo) String() string { return "echo " + string(e) }
 
-func (c *echoes) input(e *entry) (any, error) {
+func (c *echoes) parseInput(e *entry) (any, error) {
 	if e.f != "echo" {
-		return nil, unknownF(e, "echo")
+		return nil, unknownOperation(e, "echo")
 	}
 	return echo(e.value.whole()), nil
 }
 
-// output is the value, or that of "echo" in a response of Maelstrom.
-func (c *echoes) output(e *entry, _ *sim.Op) (any, error) {
+// parseOutput is the value, or that of "echo" in a response of Maelstrom.
+func (c *echoes) parseOutput(e *entry, _ *sim.Op) (any, error) {
 	if v := e.value.get("echo"); v.at != 0 {
 		return v.whole(), nil
 	}
 	return e.value.whole(), nil
 }
 
-func (c *echoes) judge(ops []*sim.Op) checkers.Result {
-	r := checkers.Result{Property: `always "an echo is what was sent"`, Detail: "no echo has come back"}
+func (c *echoes) checkHistory(ops []*sim.Op) checkers.Result {
+	r := checkers.Result{Property: `always "an echo is what was sent"`, Detail: "no echo was received"}
 	for _, op := range ops {
 		if op.Outcome != sim.OK {
 			continue
@@ -95,5 +95,5 @@ func (c *echoes) judge(ops []*sim.Op) checkers.Result {
 	return r
 }
 
-// gap is none: judge finds a history valid only if an echo has come back.
-func (c *echoes) gap([]*sim.Op) gap { return gap{} }
+// findGap is none: judge finds a history valid only if an echo has come back.
+func (c *echoes) findGap([]*sim.Op) gap { return gap{} }

@@ -42,7 +42,7 @@ func rewordSyntaxError(err *jsontext.SyntacticError, rest []byte) error {
 		return fmt.Errorf("the field %q appears twice", err.JSONPointer.LastToken())
 	}
 	field, _, _ := strings.Cut(strings.TrimPrefix(string(err.JSONPointer), "/"), "/")
-	return fmt.Errorf("%sreading stops at `%s`; JSON has names and strings in double quotes, null for nothing, and commas between "+
+	return fmt.Errorf("%sreading stops at `%s`; JSON has names and strings in double quotes, null for no value, and commas between "+
 		"items but none after the last", inField(field), excerpt(rest))
 }
 
@@ -78,7 +78,7 @@ func (p *jsonParser) value(depth int) (int32, error) {
 	case '"':
 		return p.tree.add(node{kind: text, text: []byte(token.String())}), nil
 	case '0':
-		return p.tree.number([]byte(token.String())), nil
+		return p.tree.canonicalNumber([]byte(token.String())), nil
 	}
 	k, end := list, jsontext.Kind(']')
 	if token.Kind() == '{' {

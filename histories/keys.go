@@ -23,12 +23,12 @@ type keys struct {
 	mute     bool             // reads or writes, which compare nothing, failed without an error, too
 }
 
-func (c *keys) input(e *entry) (any, error) {
+func (c *keys) parseInput(e *entry) (any, error) {
 	plain := never
 	if e.f == "cas" {
 		plain = func(v value) bool { two, n := v.some(); return n == 2 && two[0].kind() < list && two[1].kind() < list }
 	}
-	key, v, err := c.keyed(e, plain)
+	key, v, err := c.splitKey(e, plain)
 	if err != nil {
 		return nil, err
 	}
@@ -44,26 +44,26 @@ func (c *keys) input(e *entry) (any, error) {
 	case f == "read":
 		return checkers.Get{Key: key}, nil
 	case f == "write":
-		held, ok := c.held(v)
+		held, ok := c.parseStored(v)
 		switch {
 		case !ok:
-			return nil, fmt.Errorf("%s of %s; it should be a number or a text, or [key value]", e.f, v)
+			return nil, fmt.Errorf("%s of %s; it should be a number or a string, or [key value]", e.f, v)
 		case !held.Found:
 			return checkers.Delete{Key: key}, nil
 		}
 		return checkers.Put{Key: key, Text: held.Text}, nil
 	case f == "append" && c.kv:
-		text, ok := c.of(v)
+		text, ok := c.nameOf(v)
 		if !ok {
-			return nil, fmt.Errorf("append of %s; it should be a number or a text, or [key value]", v)
+			return nil, fmt.Errorf("append of %s; it should be a number or a string, or [key value]", v)
 		}
 		if text == "" {
-			return nil, errors.New("append of the empty text; it should be some text")
+			return nil, errors.New("append of the empty string; it should not be empty")
 		}
 		return checkers.Append{Key: key, Text: text}, nil
 	case f == "delete" && c.kv:
 		if key == "" {
-			key, _ = c.key(v) // the key alone
+			key, _ = c.keyName(v) // the key alone
 		}
 		return checkers.Delete{Key: key}, nil
 	case f == "cas" && c.swaps:
@@ -71,8 +71,8 @@ func (c *keys) input(e *entry) (any, error) {
 		if v.kind() == dict { // as Maelstrom's services have it
 			two[0], two[1] = v.get("from"), v.get("to")
 		}
-		from, ok := c.held(two[0])
-		to, ok2 := c.held(two[1])
+		from, ok := c.parseStored(two[0])
+		to, ok2 := c.parseStored(two[1])
 		if v.kind() < list || n != 2 && v.kind() == list || !ok || !ok2 {
 			return nil, fmt.Errorf("cas of %s; it should be [from to], or [key [from to]]", v)
 		}
@@ -81,7 +81,7 @@ func (c *keys) input(e *entry) (any, error) {
 		}
 		return checkers.Replace{Key: key, From: from, To: to}, nil
 	}
-	return nil, unknownF(e, c.fs)
+	return nil, unknownOperation(e, c.fs)
 }
 
 // withoutVersion is the value of [version value], as Jepsen's test of etcd has it. The version is nil where a write or read
@@ -97,22 +97,22 @@ func (c *keys) withoutVersion(v value, swaps bool) value {
 	return two[1]
 }
 
-// held is what a key holds: a number or a text; nil is nothing.
-func (c *keys) held(v value) (checkers.Value, bool) {
+// parseStored is what a key holds: a number or a text; nil is nothing.
+func (c *keys) parseStored(v value) (checkers.Value, bool) {
 	if v.kind() == null {
 		return checkers.Value{}, true
 	}
-	text, ok := c.of(v)
+	text, ok := c.nameOf(v)
 	if c.kv && text == "" {
 		return checkers.Value{}, ok
 	}
 	return checkers.Value{Text: text, Found: ok}, ok
 }
 
-func (c *keys) output(e *entry, op *sim.Op) (any, error) {
+func (c *keys) parseOutput(e *entry, op *sim.Op) (any, error) {
 	switch o := op.Input.(type) {
 	case checkers.Get:
-		v, err := c.answer(e, o.Key)
+		v, err := c.resultValue(e, o.Key)
 		v = c.withoutVersion(v, false)
 		switch {
 		case err != nil:
@@ -122,9 +122,9 @@ func (c *keys) output(e *entry, op *sim.Op) (any, error) {
 		case v.isNull():
 			return checkers.Value{}, nil
 		}
-		held, ok := c.held(v)
+		held, ok := c.parseStored(v)
 		if !ok {
-			return nil, fmt.Errorf("%s has read %s; it should be nil, a number or a text, or [key value]", e.f, v)
+			return nil, fmt.Errorf("%s has read %s; it should be nil, a number or a string, or [key value]", e.f, v)
 		}
 		return held, nil
 	case checkers.CAS, checkers.Replace:
@@ -133,10 +133,10 @@ func (c *keys) output(e *entry, op *sim.Op) (any, error) {
 	return nil, nil
 }
 
-// partial takes from a failure what it says of the key. A swap that failed without an error has found another value, if no other
+// parsePartial takes from a failure what it says of the key. A swap that failed without an error has found another value, if no other
 // says so by its error, and if only swaps fail so: a file whose reads do has no errors at all, not even those of the network.
 // One that failed for an error has compared nothing, unless the error says that it has.
-func (c *keys) partial(e *entry, op *sim.Op) (any, error) {
+func (c *keys) parsePartial(e *entry, op *sim.Op) (any, error) {
 	if op.Outcome != sim.Fail {
 		return nil, nil
 	}
@@ -172,7 +172,7 @@ func (c *keys) partial(e *entry, op *sim.Op) (any, error) {
 	return nil, nil
 }
 
-func (c *keys) linear() (checkers.Model, bool) {
+func (c *keys) linearModel() (checkers.Model, bool) {
 	m := checkers.KVModel()
 	m.Name, m.Budget = c.name, budgetOf(c.options.Budget)
 	if c.options.Initial != "" {
@@ -181,7 +181,7 @@ func (c *keys) linear() (checkers.Model, bool) {
 	return m, true
 }
 
-func (c *keys) judge(ops []*sim.Op) checkers.Result {
+func (c *keys) checkHistory(ops []*sim.Op) checkers.Result {
 	if c.told || c.mute {
 		for op := range c.silent {
 			op.Outcome, op.Output = sim.Fail, nil
@@ -191,11 +191,11 @@ func (c *keys) judge(ops []*sim.Op) checkers.Result {
 	if c.kv && len(c.values.clashes) > 0 {
 		untypeAppended(ops)
 	}
-	m, _ := c.linear()
+	m, _ := c.linearModel()
 	r := checkers.Linearizable(m, ops)
 	if r.Verdict == checkers.Invalid {
 		m.Budget = min(m.Budget, checkers.DefaultBudget)
-		if why := c.otherwise(m, ops); why != "" {
+		if why := c.suggestReading(m, ops); why != "" {
 			r.Detail += "\n" + why
 		}
 	}
@@ -232,14 +232,14 @@ func untypeAppended(ops []*sim.Op) {
 	}
 }
 
-func (c *keys) gap(ops []*sim.Op) gap {
-	g, wrote := evidence{write: "write", read: "read"}.lack(ops)
+func (c *keys) findGap(ops []*sim.Op) gap {
+	g, wrote := evidence{write: "write", read: "read"}.findMissing(ops)
 	g.tolerated = wrote
 	return g
 }
 
-// otherwise is what the file may mean instead, if that makes it valid; "" if nothing does.
-func (c *keys) otherwise(m checkers.Model, ops []*sim.Op) string {
+// suggestReading is what the file may mean instead, if that makes it valid; "" if nothing does.
+func (c *keys) suggestReading(m checkers.Model, ops []*sim.Op) string {
 	valid := func(m checkers.Model, change func(op *sim.Op) bool) bool {
 		changed, some := slices.Clone(ops), change == nil
 		for i, op := range ops {
@@ -250,7 +250,7 @@ func (c *keys) otherwise(m checkers.Model, ops []*sim.Op) string {
 		return some && checkers.Linearizable(m, changed).Verdict == checkers.Valid
 	}
 	if c.options.Initial == "" {
-		for _, text := range found(ops) {
+		for _, text := range initialCandidates(ops) {
 			if valid(m.Holding(text), nil) {
 				return fmt.Sprintf(initialHelps, text)
 			}
@@ -264,7 +264,7 @@ func (c *keys) otherwise(m checkers.Model, ops []*sim.Op) string {
 		}
 		return absent
 	}) {
-		return "It would be valid if nil meant that nobody knows what was read: --nil unknown says that it does."
+		return "It would be valid if nil meant an unknown result; use --nil unknown if it does."
 	}
 	if len(c.silent) > 0 {
 		i := -1
@@ -281,10 +281,10 @@ func (c *keys) otherwise(m checkers.Model, ops []*sim.Op) string {
 	return ""
 }
 
-const initialHelps = "It would be valid if each key held %s at first: --initial %[1]s says that it did."
+const initialHelps = "It would be valid if each key held %s initially; use --initial %[1]s if it did."
 
-// found are values that may have been there at first: read, or swapped, before a write of the key was over.
-func found(ops []*sim.Op) (texts []string) {
+// initialCandidates are values that may have been there at first: read, or swapped, before a write of the key was over.
+func initialCandidates(ops []*sim.Op) (texts []string) {
 	const most = 8
 	written := make(map[string]uint64) // by key: when a first write was over
 	model := checkers.KVModel()

@@ -25,8 +25,8 @@ type retries struct {
 	again  map[*sim.Op]bool
 }
 
-// fail notes a failed transaction, and forgets what it wrote.
-func (r *retries) fail(op *sim.Op, written map[element]int, writes iter.Seq[element]) {
+// noteFailure notes a failed transaction, and forgets what it wrote.
+func (r *retries) noteFailure(op *sim.Op, written map[element]int, writes iter.Seq[element]) {
 	if r.failed == nil {
 		r.failed, r.again = make(map[element]*sim.Op), make(map[*sim.Op]bool)
 	}
@@ -36,15 +36,15 @@ func (r *retries) fail(op *sim.Op, written map[element]int, writes iter.Seq[elem
 	}
 }
 
-// write notes what is written, perhaps again.
-func (r *retries) write(e element) {
+// noteWrite notes what is written, perhaps again.
+func (r *retries) noteWrite(e element) {
 	if op := r.failed[e]; op != nil {
 		r.again[op] = true
 	}
 }
 
-// last are all operations but those that were tried again.
-func (r *retries) last(ops []*sim.Op) []*sim.Op {
+// lastAttempts are all operations but those that were tried again.
+func (r *retries) lastAttempts(ops []*sim.Op) []*sim.Op {
 	if len(r.again) == 0 {
 		return ops
 	}
@@ -58,9 +58,9 @@ type element struct {
 	text   string
 }
 
-// element has a number wherever the name is one, because lists of numbers are checked faster.
-func (n *names) element(key string, v value) (element, bool) {
-	text, ok := n.of(v)
+// parseElement has a number wherever the name is one, because lists of numbers are checked faster.
+func (n *names) parseElement(key string, v value) (element, bool) {
+	text, ok := n.nameOf(v)
 	if i, numeric := parseInt([]byte(text)); numeric {
 		return element{key: key, number: i}, true
 	}
@@ -69,14 +69,14 @@ func (n *names) element(key string, v value) (element, bool) {
 
 const lookOfMop = "[append key element] or [r key list]"
 
-func (c *lists) input(e *entry) (any, error) {
+func (c *lists) parseInput(e *entry) (any, error) {
 	if e.value.kind() != list {
 		return nil, fmt.Errorf("a transaction is %s; it should be a list of %s", e.value, lookOfMop)
 	}
 	_, n := e.value.some()
 	txn := make(checkers.Txn, 0, n)
 	for v := range e.value.items() {
-		m, err := c.mop(v, "append", lookOfMop)
+		m, err := c.parseMop(v, "append", lookOfMop)
 		switch {
 		case err != nil:
 			return nil, err
@@ -84,14 +84,14 @@ func (c *lists) input(e *entry) (any, error) {
 			txn = append(txn, checkers.ListRead{Key: m.key})
 			continue
 		}
-		a, ok := c.element(m.key, m.value)
+		a, ok := c.parseElement(m.key, m.value)
 		if !ok {
-			return nil, fmt.Errorf("%s is appended to %s; elements should be numbers or texts", m.value, m.key)
+			return nil, fmt.Errorf("%s is appended to %s; elements should be numbers or strings", m.value, m.key)
 		}
 		if line, again := c.appended[a]; again {
 			return nil, fmt.Errorf("%s is appended to %s, as in line %d; each element of a list should be appended once", m.value, m.key, line)
 		}
-		c.write(a)
+		c.noteWrite(a)
 		if c.appended[a] = e.line; a.text == "" {
 			txn = append(txn, checkers.ListAppend{Key: a.key, Element: int(a.number)})
 		} else {
@@ -101,38 +101,38 @@ func (c *lists) input(e *entry) (any, error) {
 	return txn, nil
 }
 
-func (c *lists) output(e *entry, op *sim.Op) (any, error) {
-	return c.outcome(e, op.Input.(checkers.Txn), "append", lookOfMop, func(began checkers.Mop, m mop) (checkers.Mop, error) {
+func (c *lists) parseOutput(e *entry, op *sim.Op) (any, error) {
+	return c.parseOutcome(e, op.Input.(checkers.Txn), "append", lookOfMop, func(began checkers.Mop, m mop) (checkers.Mop, error) {
 		switch began := began.(type) {
 		case checkers.ListAppend:
-			if a, _ := c.element(m.key, m.value); !m.read && a == (element{key: began.Key, number: int64(began.Element)}) {
+			if a, _ := c.parseElement(m.key, m.value); !m.read && a == (element{key: began.Key, number: int64(began.Element)}) {
 				return began, nil
 			}
 		case checkers.TextAppend:
-			if a, _ := c.element(m.key, m.value); !m.read && a == (element{key: began.Key, text: began.Element}) {
+			if a, _ := c.parseElement(m.key, m.value); !m.read && a == (element{key: began.Key, text: began.Element}) {
 				return began, nil
 			}
 		case checkers.ListRead:
 			if m.read && m.key == began.Key && (m.value.isNull() || m.value.kind() == list) {
-				return c.listRead(m)
+				return c.parseListRead(m)
 			}
 		}
 		return nil, nil
 	})
 }
 
-// listRead is a list of numbers, or of texts if one of them is no number.
-func (c *lists) listRead(m mop) (checkers.Mop, error) {
+// parseListRead is a list of numbers, or of texts if one of them is no number.
+func (c *lists) parseListRead(m mop) (checkers.Mop, error) {
 	_, n := m.value.some()
 	numbers := make([]int, 0, n)
 	for item := range m.value.items() {
 		n, ok := item.int()
 		if !ok || c.values.numericStrings { // else it needs no lookup
-			e, scalar := c.element(m.key, item)
+			e, scalar := c.parseElement(m.key, item)
 			n, ok = e.number, scalar && e.text == ""
 		}
 		if !ok {
-			texts, err := c.list(m.value)
+			texts, err := c.parseScalars(m.value)
 			return checkers.TextRead{Key: m.key, List: texts}, err
 		}
 		numbers = append(numbers, int(n))
@@ -140,10 +140,10 @@ func (c *lists) listRead(m mop) (checkers.Mop, error) {
 	return checkers.ListRead{Key: m.key, List: numbers}, nil
 }
 
-// partial has nothing to read, but what failed may be tried again.
-func (c *lists) partial(_ *entry, op *sim.Op) (any, error) {
+// parsePartial has nothing to read, but what failed may be tried again.
+func (c *lists) parsePartial(_ *entry, op *sim.Op) (any, error) {
 	if op.Outcome == sim.Fail {
-		c.fail(op, c.appended, func(yield func(element) bool) {
+		c.noteFailure(op, c.appended, func(yield func(element) bool) {
 			for _, m := range op.Input.(checkers.Txn) {
 				var e element
 				switch m := m.(type) {
@@ -163,19 +163,19 @@ func (c *lists) partial(_ *entry, op *sim.Op) (any, error) {
 	return nil, nil
 }
 
-func (c *lists) judge(ops []*sim.Op) checkers.Result {
-	ops = c.last(ops)
-	return c.checkFinalReads(isolation(checkers.Transactions(checkers.TxnOptions{Level: c.level}, ops)), ops)
+func (c *lists) checkHistory(ops []*sim.Op) checkers.Result {
+	ops = c.lastAttempts(ops)
+	return c.checkFinalReads(isolationResult(checkers.Transactions(checkers.TxnOptions{Level: c.level}, ops)), ops)
 }
 
-func (c *lists) gap(ops []*sim.Op) gap {
-	g := evidence{write: "append", read: "read", anyOrder: true}.gap(ops)
+func (c *lists) findGap(ops []*sim.Op) gap {
+	g := evidence{write: "append", read: "read", anyOrder: true}.findGap(ops)
 	g.tolerated = len(c.appended)+len(c.failed) == 0 // no append was even attempted
 	return g
 }
 
-// isolation is the result of a report, with the names of what is wrong.
-func isolation(report checkers.TxnReport) checkers.Result {
+// isolationResult is the result of a report, with the names of what is wrong.
+func isolationResult(report checkers.TxnReport) checkers.Result {
 	r := report.Result()
 	if r.Verdict == checkers.Invalid {
 		r.Anomaly = report.Excluded()
@@ -191,10 +191,10 @@ type mop struct {
 	value value
 }
 
-// mop reads one that reads, or that writes by this name. Names may be short, r and w, or long.
-func (n *names) mop(v value, writes, look string) (mop, error) {
+// parseMop reads one that reads, or that writes by this name. Names may be short, r and w, or long.
+func (n *names) parseMop(v value, writes, look string) (mop, error) {
 	three, count := v.some()
-	key, ok := n.key(three[1])
+	key, ok := n.keyName(three[1])
 	if v.kind() == list && ok {
 		switch f := three[0]; {
 		case (f.isWord("r") || f.isWord("read")) && (count == 2 || count == 3):
@@ -206,15 +206,15 @@ func (n *names) mop(v value, writes, look string) (mop, error) {
 	return mop{}, fmt.Errorf("an operation of a transaction is %s; it should be %s", mopText(v), look)
 }
 
-// outcome is a transaction that has ended. What was done is the same as where it began, but for what reads have found: end tells
+// parseOutcome is a transaction that has ended. What was done is the same as where it began, but for what reads have found: end tells
 // that of one operation, or is nil if it is another.
-func (n *names) outcome(e *entry, in checkers.Txn, writes, look string, end func(began checkers.Mop, m mop) (checkers.Mop, error)) (any, error) {
+func (n *names) parseOutcome(e *entry, in checkers.Txn, writes, look string, end func(began checkers.Mop, m mop) (checkers.Mop, error)) (any, error) {
 	if e.value.isNull() { // it has done all of it, and does not tell what it has read
 		return nil, nil
 	}
 	out, i := make(checkers.Txn, 0, len(in)), 0
 	for v := range e.value.items() {
-		m, err := n.mop(v, writes, look)
+		m, err := n.parseMop(v, writes, look)
 		if err != nil {
 			return nil, err
 		}

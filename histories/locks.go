@@ -21,18 +21,18 @@ type locks struct {
 	released map[string]bool
 }
 
-func (c *locks) input(e *entry) (any, error) {
+func (c *locks) parseInput(e *entry) (any, error) {
 	if !c.anybody && (e.process.isNull() || e.alone) {
-		return nil, fieldError("there is no process, and only the one that holds a lock may release it; --model mutex is for locks that anybody may release")
+		return nil, fieldError("there is no process, and only the holder may release a lock; use --model mutex for locks that any process may release")
 	}
-	key, v, err := c.keyed(e, never)
+	key, v, err := c.splitKey(e, never)
 	if err != nil {
 		return nil, err
 	}
 	c.named = c.named || key != ""
 	alone := ""
 	if key == "" && v.kind() != boolean {
-		alone, _ = c.key(v)
+		alone, _ = c.keyName(v)
 		key = alone
 	}
 	switch e.f {
@@ -43,7 +43,7 @@ func (c *locks) input(e *entry) (any, error) {
 		note(&c.released, alone)
 		return checkers.Release{Lock: key}, nil
 	}
-	return nil, unknownF(e, "acquire, release")
+	return nil, unknownOperation(e, "acquire, release")
 }
 
 func note(in *map[string]bool, name string) {
@@ -53,7 +53,7 @@ func note(in *map[string]bool, name string) {
 	(*in)[name] = true
 }
 
-func (c *locks) output(e *entry, op *sim.Op) (any, error) {
+func (c *locks) parseOutput(e *entry, op *sim.Op) (any, error) {
 	o, ok := op.Input.(checkers.Acquire)
 	if !ok {
 		if e.value.isFalse() {
@@ -61,7 +61,7 @@ func (c *locks) output(e *entry, op *sim.Op) (any, error) {
 		}
 		return nil, nil
 	}
-	v, err := c.answer(e, o.Lock)
+	v, err := c.resultValue(e, o.Lock)
 	if err != nil {
 		return nil, err
 	}
@@ -99,30 +99,30 @@ func isLease(v, process value) bool {
 	return v.kind() == text && strings.ContainsAny(name, "0123456789") && !strings.ContainsAny(name, " \t")
 }
 
-func (c *locks) judge(ops []*sim.Op) checkers.Result {
+func (c *locks) checkHistory(ops []*sim.Op) checkers.Result {
 	if c.haveIDs() {
 		ops = ofOneLock(ops)
 	}
-	if m, ok := c.linear(); ok {
+	if m, ok := c.linearModel(); ok {
 		return checkers.Linearizable(m, ops)
 	}
 	r := checkers.Lock(budgetOf(c.budget), ops)
 	if ones := withoutTokens(ops); r.Verdict == checkers.Invalid && ones != nil {
 		if r := checkers.Lock(budgetOf(c.budget), ones); r.Verdict == checkers.Valid {
-			r.Detail = "each acquire returns 1, which is taken for true; as a fencing token it would have to grow"
+			r.Detail = "each acquire returns 1, which is read as true; a fencing token would have to increase"
 			return r
 		}
 	}
 	switch {
 	case r.Anomaly == "release without acquire":
-		r.Detail += "\nA lock that anybody may release is judged by --model mutex."
+		r.Detail += "\nUse --model mutex for a lock that any process may release."
 	case r.Anomaly == "mutual exclusion violated" && len(r.Ops) == 2 && r.Ops[0].Client == r.Ops[1].Client:
-		r.Detail += "\nNo model here has locks that their holder may acquire again, or that several may hold."
+		r.Detail += "\nNo model supports reentrant or shared locks."
 	}
 	return r
 }
 
-func (c *locks) gap(ops []*sim.Op) gap {
+func (c *locks) findGap(ops []*sim.Op) gap {
 	switch countOK[checkers.Acquire](ops) {
 	case 0:
 		return gap{missing: "no acquire succeeded"}
@@ -173,8 +173,8 @@ func withoutTokens(ops []*sim.Op) []*sim.Op {
 	return changed
 }
 
-// linear is a lock without an owner, as Knossos has it. Its fencing tokens are not looked at.
-func (c *locks) linear() (checkers.Model, bool) {
+// linearModel is a lock without an owner, as Knossos has it. Its fencing tokens are not looked at.
+func (c *locks) linearModel() (checkers.Model, bool) {
 	return checkers.Model{
 		Name: "a mutex",
 		Key: func(input any) string {

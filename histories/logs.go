@@ -23,21 +23,21 @@ type logs struct {
 	spots   map[*sim.Op][]uint64 // by read: the offsets of what it returned, if it tells them
 }
 
-func (c *logs) input(e *entry) (any, error) {
+func (c *logs) parseInput(e *entry) (any, error) {
 	switch e.f {
 	case "append", "read":
 		if c.feed != nil {
 			break
 		}
 		c.plain = true
-		key, v, err := c.keyed(e, func(v value) bool { return e.f == "read" && spanOf(v) })
+		key, v, err := c.splitKey(e, func(v value) bool { return e.f == "read" && spanOf(v) })
 		if err != nil {
 			return nil, err
 		}
 		if e.f == "append" {
-			record, ok := c.of(v)
+			record, ok := c.nameOf(v)
 			if !ok {
-				return nil, fmt.Errorf("append of %s; it should be a number or a text, or [key record]", v)
+				return nil, fmt.Errorf("append of %s; it should be a number or a string, or [key record]", v)
 			}
 			return checkers.LogAppend{Log: key, Record: record}, nil
 		}
@@ -46,7 +46,7 @@ func (c *logs) input(e *entry) (any, error) {
 			v = one[0] // [key]
 		}
 		if k := v.kind(); key == "" && (k == word || k == text) {
-			o.Log, _ = c.key(v)
+			o.Log, _ = c.keyName(v)
 			return o, nil
 		}
 		if spanOf(v) {
@@ -65,12 +65,12 @@ func (c *logs) input(e *entry) (any, error) {
 		if c.feed == nil {
 			c.feed = newFeed(&c.names)
 		}
-		return c.feed.input(e)
+		return c.feed.parseInput(e)
 	}
 	if c.plain || c.feed != nil {
-		return nil, unknownF(e, "append and read, or send, poll, txn, assign, subscribe and crash, not both in one file")
+		return nil, unknownOperation(e, "append and read, or send, poll, txn, assign, subscribe and crash, not both in one file")
 	}
-	return nil, unknownF(e, "append and read, or send, poll, txn, assign, subscribe and crash")
+	return nil, unknownOperation(e, "append and read, or send, poll, txn, assign, subscribe and crash")
 }
 
 // spanOf is whether a value is an offset and a number of records.
@@ -81,10 +81,10 @@ func spanOf(v value) bool {
 	return v.kind() == list && n == 2 && ok && ok2 && from >= 0 && most >= 0
 }
 
-func (c *logs) output(e *entry, op *sim.Op) (any, error) {
+func (c *logs) parseOutput(e *entry, op *sim.Op) (any, error) {
 	switch o := op.Input.(type) {
 	case checkers.LogAppend:
-		v, err := c.answer(e, o.Log)
+		v, err := c.resultValue(e, o.Log)
 		if err != nil {
 			return nil, err
 		}
@@ -94,7 +94,7 @@ func (c *logs) output(e *entry, op *sim.Op) (any, error) {
 		case v.isNull() || !ok && own: // it does not tell where the record is
 			return nil, nil
 		case !ok || n < 0:
-			return nil, fmt.Errorf("append returns %s; it should be the record's offset, a number from 0 on", v)
+			return nil, fmt.Errorf("append returns %s; it should be the record's offset, a non-negative integer", v)
 		}
 		c.offsets = c.offsets || !own
 		return checkers.Offset(n), nil
@@ -107,22 +107,22 @@ func (c *logs) output(e *entry, op *sim.Op) (any, error) {
 			return c.all(v)
 		}
 		if first, _ := v.some(); v.kind() == list && first[0].kind() == list {
-			return c.pairs(v, op)
+			return c.parsePairs(v, op)
 		}
-		records, err := c.list(v)
+		records, err := c.parseScalars(v)
 		return checkers.Records(records), err
 	}
-	return c.feed.output(e, op)
+	return c.feed.parseOutput(e, op)
 }
 
-// pairs reads [[offset record] …].
-func (c *logs) pairs(v value, op *sim.Op) (checkers.Records, error) {
+// parsePairs reads [[offset record] …].
+func (c *logs) parsePairs(v value, op *sim.Op) (checkers.Records, error) {
 	var records checkers.Records
 	var offsets []uint64
 	for item := range v.items() {
 		two, n := item.some()
 		offset, ok := two[0].int()
-		record, ok2 := c.of(two[1])
+		record, ok2 := c.nameOf(two[1])
 		if n != 2 || !ok || !ok2 || offset < 0 {
 			return nil, fmt.Errorf("a read has %s; it should be a record, or [offset record]", mopText(item))
 		}
@@ -135,8 +135,8 @@ func (c *logs) pairs(v value, op *sim.Op) (checkers.Records, error) {
 	return records, nil
 }
 
-// inconsistent looks for offsets at which reads and appends tell of two records.
-func (c *logs) inconsistent(ops []*sim.Op) (r checkers.Result, found bool) {
+// checkOffsets looks for offsets at which reads and appends tell of two records.
+func (c *logs) checkOffsets(ops []*sim.Op) (r checkers.Result, found bool) {
 	type spot struct {
 		log    string
 		offset uint64
@@ -174,11 +174,11 @@ func (c *logs) inconsistent(ops []*sim.Op) (r checkers.Result, found bool) {
 func (c *logs) all(v value) (readOfAll, error) {
 	all := make(readOfAll)
 	for key, items := range v.pairs() {
-		log, ok := c.key(key)
+		log, ok := c.keyName(key)
 		if !ok {
-			return nil, fmt.Errorf("a key is %s; it should be a number or a text", key)
+			return nil, fmt.Errorf("a key is %s; it should be a number or a string", key)
 		}
-		records, err := c.list(items)
+		records, err := c.parseScalars(items)
 		if err != nil {
 			return nil, err
 		}
@@ -187,25 +187,25 @@ func (c *logs) all(v value) (readOfAll, error) {
 	return all, nil
 }
 
-func (c *logs) judge(ops []*sim.Op) checkers.Result {
-	if m, ok := c.linear(); ok {
+func (c *logs) checkHistory(ops []*sim.Op) checkers.Result {
+	if m, ok := c.linearModel(); ok {
 		if len(c.spots) > 0 {
-			if r, found := c.inconsistent(ops); found {
+			if r, found := c.checkOffsets(ops); found {
 				return r
 			}
 		}
-		return c.linearizable(m, apart(ops))
+		return c.checkLinearizable(m, splitReads(ops))
 	}
-	r := c.feed.judge(ops, c.options, c.final)
+	r := c.feed.checkHistory(ops, c.options, c.final)
 	if c.feed.subscribed && (strings.Contains(r.Anomaly, innerPollBack) || strings.Contains(r.Anomaly, innerPollSkip)) {
 		r.Detail += "\nA subscriber may move within an operation only in the logs that its :rebalance-log names."
 	}
 	return r
 }
 
-func (c *logs) gap(ops []*sim.Op) gap {
+func (c *logs) findGap(ops []*sim.Op) gap {
 	if c.feed == nil {
-		return evidence{write: "append", read: "read"}.gap(apart(ops))
+		return evidence{write: "append", read: "read"}.findGap(splitReads(ops))
 	}
 	for _, op := range ops {
 		if d, ok := op.Output.(*feedDone); ok && len(d.polled) > 0 {
@@ -215,8 +215,8 @@ func (c *logs) gap(ops []*sim.Op) gap {
 	return gap{missing: "no poll returned a record"}
 }
 
-// linearizable gives the benefit of the doubt to numbers that may mean something else than offsets from 0 on without gaps.
-func (c *logs) linearizable(m checkers.Model, ops []*sim.Op) checkers.Result {
+// checkLinearizable gives the benefit of the doubt to numbers that may mean something else than offsets from 0 on without gaps.
+func (c *logs) checkLinearizable(m checkers.Model, ops []*sim.Op) checkers.Result {
 	r := checkers.Linearizable(m, ops)
 	if r.Verdict != checkers.Invalid {
 		return r
@@ -229,7 +229,7 @@ func (c *logs) linearizable(m checkers.Model, ops []*sim.Op) checkers.Result {
 		}
 		return checkers.Linearizable(m, ops)
 	}
-	if _, found := c.inconsistent(ops); found {
+	if _, found := c.checkOffsets(ops); found {
 		return r // two records at one offset are no gap
 	}
 	if dense, note, ok := withoutGaps(ops); ok {
@@ -245,8 +245,8 @@ func (c *logs) linearizable(m checkers.Model, ops []*sim.Op) checkers.Result {
 // readOfAll is what a read of all logs returns, by their names.
 type readOfAll map[string]checkers.Records
 
-// apart has a read of all logs as a read of each.
-func apart(ops []*sim.Op) []*sim.Op {
+// splitReads has a read of all logs as a read of each.
+func splitReads(ops []*sim.Op) []*sim.Op {
 	if !slices.ContainsFunc(ops, func(op *sim.Op) bool { _, ok := op.Output.(readOfAll); return ok }) {
 		return ops
 	}
@@ -278,14 +278,14 @@ func apart(ops []*sim.Op) []*sim.Op {
 	return each
 }
 
-func (c *logs) partial(e *entry, op *sim.Op) (any, error) {
+func (c *logs) parsePartial(e *entry, op *sim.Op) (any, error) {
 	if c.feed == nil {
 		return nil, nil
 	}
-	return c.feed.partial(e, op)
+	return c.feed.parsePartial(e, op)
 }
 
-func (c *logs) linear() (checkers.Model, bool) {
+func (c *logs) linearModel() (checkers.Model, bool) {
 	m := checkers.LogModel()
 	m.Budget = budgetOf(c.options.Budget)
 	return m, c.feed == nil

@@ -18,8 +18,8 @@ type guard struct {
 // lookEvery is how many bytes of a file are read from one look to the next.
 const lookEvery = 16 << 20
 
-// take counts what was read. Judging may take as much memory again as reading, so as much must be free.
-func (g *guard) take(n int) error {
+// countBytes counts what was read. Judging may take as much memory again as reading, so as much must be free.
+func (g *guard) countBytes(n int) error {
 	if g.read += n; g.read-g.seen < lookEvery {
 		return nil
 	}
@@ -27,14 +27,14 @@ func (g *guard) take(n int) error {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	taken := int64(m.Sys - m.HeapReleased)
-	return g.compare(taken, freeMemory(taken))
+	return g.checkMemory(taken, freeMemory(taken))
 }
 
-func (g *guard) compare(taken, free int64) error {
+func (g *guard) checkMemory(taken, free int64) error {
 	if taken <= free {
 		return nil
 	}
-	return fmt.Errorf("the history is too long for this machine: %d MiB of it take %d MiB of memory, and %d MiB are free; judge a part of it, or each key by itself",
+	return fmt.Errorf("the history is too long for this machine: %d MiB of it take %d MiB of memory, and %d MiB are free; check a part of it, or each key separately",
 		g.read>>20, taken>>20, free>>20)
 }
 
@@ -42,23 +42,23 @@ func (g *guard) compare(taken, free int64) error {
 // enough.
 func freeMemory(taken int64) int64 {
 	free := int64(math.MaxInt64)
-	if available, ok := numberBehind("/proc/meminfo", "MemAvailable:"); ok {
+	if available, ok := readNumberAfter("/proc/meminfo", "MemAvailable:"); ok {
 		free = available << 10
 	}
 	for _, group := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
-		if most, ok := numberBehind(group, ""); ok { // what the group has in use tells nothing: it has files in it that are cached
+		if most, ok := readNumberAfter(group, ""); ok { // what the group has in use tells nothing: it has files in it that are cached
 			free = min(free, most-taken)
 		}
 	}
-	most, ok := numberBehind("/proc/self/limits", "Max address space")
-	if pages, ok2 := numberBehind("/proc/self/statm", ""); ok && ok2 {
+	most, ok := readNumberAfter("/proc/self/limits", "Max address space")
+	if pages, ok2 := readNumberAfter("/proc/self/statm", ""); ok && ok2 {
 		free = min(free, most-pages*int64(os.Getpagesize()))
 	}
 	return free
 }
 
-// numberBehind is the number that follows a name in a file; false if there is none.
-func numberBehind(file, name string) (int64, bool) {
+// readNumberAfter is the number that follows a name in a file; false if there is none.
+func readNumberAfter(file, name string) (int64, bool) {
 	data, err := os.ReadFile(file)
 	_, rest, found := bytes.Cut(data, []byte(name))
 	words := bytes.Fields(rest[:min(len(rest), 100)])

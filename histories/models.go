@@ -22,10 +22,10 @@ type Model struct {
 
 // converter turns entries into the operations of one checker. Errors say what would be right.
 type converter interface {
-	input(e *entry) (any, error)
-	output(e *entry, op *sim.Op) (any, error) // of an entry of type ok
-	judge(ops []*sim.Op) checkers.Result
-	gap(ops []*sim.Op) gap // of operations in which judge has found no violation
+	parseInput(e *entry) (any, error)
+	parseOutput(e *entry, op *sim.Op) (any, error) // of an entry of type ok
+	checkHistory(ops []*sim.Op) checkers.Result
+	findGap(ops []*sim.Op) gap // of operations in which judge has found no violation
 }
 
 // typed is a converter that embeds names.
@@ -36,12 +36,12 @@ type typed interface {
 
 // partial is a converter that reads what an operation did before it failed, or before its outcome got lost.
 type partial interface {
-	partial(e *entry, op *sim.Op) (any, error)
+	parsePartial(e *entry, op *sim.Op) (any, error)
 }
 
 // linear is a converter whose operations may be judged for linearizability; the model is that by which they are.
 type linear interface {
-	linear() (m checkers.Model, ok bool)
+	linearModel() (m checkers.Model, ok bool)
 }
 
 var models = []*Model{
@@ -61,7 +61,7 @@ var models = []*Model{
 			return &keys{options: o, name: "a compare-and-set register", fs: "read, write, cas", swaps: true, silent: make(map[*sim.Op]bool)}
 		},
 	}, {
-		Name: "kv", Doc: "get, put, append, delete, cas; linearizable; an absent key holds the empty text",
+		Name: "kv", Doc: "get, put, append, delete, cas; linearizable; an absent key holds the empty string",
 		sample:  sample{"put", "[x 1]", `["x", 1]`},
 		Options: []string{"initial", "nil", "steps", "page"},
 		make: func(o *Options) converter {
@@ -73,7 +73,7 @@ var models = []*Model{
 		Options: []string{"initial", "nil", "steps", "page"},
 		make:    func(o *Options) converter { return newTransactions(o, many) },
 	}, {
-		Name: "rw-register", Doc: "txn of [w key value] and [r key value]; isolated as --level says",
+		Name: "rw-register", Doc: "txn of [w key value] and [r key value]; isolation as given by --level",
 		sample:  sample{"txn", "[[:w x 1] [:r y nil]]", `[["w", "x", 1], ["r", "y", null]]`},
 		Also:    []string{"txn-rw-register"},
 		Options: []string{"level", "initial", "nil"},
@@ -83,7 +83,7 @@ var models = []*Model{
 		sample: sample{"write", "[[:w 0 1]]", `[["w", 0, 1]]`},
 		make:   func(o *Options) converter { return newTransactions(o, forks) },
 	}, {
-		Name: "list-append", Doc: "txn of [append key element] and [r key list]; isolated as --level says",
+		Name: "list-append", Doc: "txn of [append key element] and [r key list]; isolation as given by --level",
 		sample:  sample{"txn", "[[:append x 1] [:r y nil]]", `[["append", "x", 1], ["r", "y", null]]`},
 		Also:    []string{"txn-list-append"},
 		Options: []string{"level"},
@@ -91,7 +91,7 @@ var models = []*Model{
 			return &lists{level: o.Level, appended: make(map[element]int)}
 		},
 	}, {
-		Name: "bank", Doc: "read of {account balance}, transfer {from to amount}; reads have all the money",
+		Name: "bank", Doc: "read of {account balance}, transfer {from to amount}; the balances always add up",
 		sample:  sample{"transfer", "{:from 0 :to 1 :amount 5}", `{"from": 0, "to": 1, "amount": 5}`},
 		Options: []string{"initial", "total", "negative"},
 		make: func(o *Options) converter {
@@ -99,7 +99,7 @@ var models = []*Model{
 			return &bank{names: names{keysInMaps: true}, options: options, initial: o.Initial}
 		},
 	}, {
-		Name: "set", Doc: "add or broadcast, read; what is added stays",
+		Name: "set", Doc: "add or broadcast, read; no added element is lost",
 		sample:  sample{"add", "1", "1"},
 		Also:    []string{"set-full", "g-set", "broadcast"},
 		Options: []string{"linearizable"},
@@ -109,12 +109,12 @@ var models = []*Model{
 		sample: sample{"add", "1", "1"},
 		make:   func(*Options) converter { return new(counter) },
 	}, {
-		Name: "pn-counter", Doc: "add, read; each add counts once in the end: a read has to have all only if it has :final? true",
+		Name: "pn-counter", Doc: "add, read; eventually consistent: only a read with :final? true must include every add",
 		sample: sample{"add", "-1", "-1"},
 		Also:   []string{"g-counter"},
 		make:   func(*Options) converter { return &counter{late: true} },
 	}, {
-		Name: "queue", Doc: "enqueue, dequeue, drain; each element leaves once",
+		Name: "queue", Doc: "enqueue, dequeue, drain; each element is dequeued once",
 		sample:  sample{"enqueue", "1", "1"},
 		Also:    []string{"total-queue", "unordered-queue"},
 		Options: []string{"fifo", "at-least-once", "steps"},
@@ -122,27 +122,27 @@ var models = []*Model{
 			return &queue{options: checkers.QueueOptions{FIFO: o.FIFO, AtLeastOnce: o.AtLeastOnce}, budget: o.Budget, put: make(map[checkers.Enqueue]int)}
 		},
 	}, {
-		Name: "lock", Doc: "acquire, release; one holder at a time; what acquire returns, if not true, is a fencing token that grows",
+		Name: "lock", Doc: "acquire, release; one holder at a time; acquire may return an increasing fencing token",
 		sample:  sample{"acquire", "nil", "null"},
 		Options: []string{"steps"},
 		make:    func(o *Options) converter { return &locks{budget: o.Budget} },
 	}, {
-		Name: "mutex", Doc: "acquire, release, by anybody; one holder at a time",
+		Name: "mutex", Doc: "acquire, release, by any process; one holder at a time",
 		sample:  sample{"acquire", "nil", "null"},
 		Options: []string{"steps", "page"},
 		make:    func(o *Options) converter { return &locks{budget: o.Budget, anybody: true} },
 	}, {
-		Name: "log", Doc: "append and read, linearizable; or send, poll and txn of these, as Kafka has them, with its anomalies",
+		Name: "log", Doc: "append and read, linearizable; or send, poll and txn of these, with Kafka's semantics and anomalies",
 		sample:  sample{"send", "[[:send k 7]]", `[["send", "k", 7]]`},
 		Also:    []string{"kafka"},
 		Options: []string{"level", "read-to-end", "at-least-once", "steps", "page"},
 		make:    func(o *Options) converter { return &logs{names: names{keysInMaps: true}, options: o} },
 	}, {
-		Name: "unique-ids", Doc: "generate; no two return the same",
+		Name: "unique-ids", Doc: "generate; all IDs are distinct",
 		sample: sample{"generate", "nil", "null"},
 		make:   func(*Options) converter { return new(ids) },
 	}, {
-		Name: "echo", Doc: "echo; returns what it was given",
+		Name: "echo", Doc: "echo; returns its argument",
 		sample: sample{"echo", "1", "1"},
 		make:   func(*Options) converter { return new(echoes) },
 	},
@@ -172,5 +172,5 @@ func FindModel(name string) (*Model, error) {
 		}
 		names = append(names, m.Name)
 	}
-	return nil, fmt.Errorf("unknown model %q: there are %s", name, strings.Join(names, ", "))
+	return nil, fmt.Errorf("unknown model %q; choose one of %s", name, strings.Join(names, ", "))
 }

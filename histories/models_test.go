@@ -80,9 +80,9 @@ func TestModels(t *testing.T) {
 		detail  string // part of it
 	}{
 		{"holds a value at first", "register", Options{Initial: "0"}, []string{"invoke 0 read nil", "ok 0 read 0"}, "valid", ""},
-		{"may have held one", "register", Options{}, []string{"invoke 0 read nil", "ok 0 read 0"}, "phantom read", "--initial 0 says"},
+		{"may have held one", "register", Options{}, []string{"invoke 0 read nil", "ok 0 read 0"}, "phantom read", "use --initial 0 if"},
 		{"is overwritten", "register", Options{Initial: "0"}, []string{"invoke 0 write 1", "ok 0 write 1", "invoke 0 read nil", "ok 0 read 0"}, "stale read", ""},
-		{"nil is absent", "register", Options{}, []string{"invoke 0 write 1", "ok 0 write 1", "invoke 0 read nil", "ok 0 read nil"}, "stale read", "--nil unknown says"},
+		{"nil is absent", "register", Options{}, []string{"invoke 0 write 1", "ok 0 write 1", "invoke 0 read nil", "ok 0 read nil"}, "stale read", "use --nil unknown if"},
 		{"nil is unknown", "register", Options{NilUnknown: true}, []string{"invoke 0 write 1", "ok 0 write 1", "invoke 0 read nil", "ok 0 read nil"}, "valid", ""},
 		{"a write of nil", "register", Options{}, []string{"invoke 0 write 1", "ok 0 write 1", "invoke 0 write nil", "ok 0 write nil", "invoke 0 read nil", "ok 0 read nil"}, "valid", ""},
 		{"floats and words", "register", Options{}, []string{"invoke 0 write 1.5", "ok 0 write 1.5", "invoke 0 read nil", "ok 0 read 1.50", "invoke 0 write :a", "ok 0 write :a", "invoke 0 read nil", "ok 0 read :a"}, "valid", ""},
@@ -103,13 +103,13 @@ func TestModels(t *testing.T) {
 		{"a dirty read", "rw-register", Options{}, []string{"invoke 0 txn [[:w x 1]]", "fail 0 txn [[:w x 1]]", "invoke 1 txn [[:r x nil]]", "ok 1 txn [[:r x 1]]"}, "G1a", ""},
 		{"an intermediate read", "rw-register", Options{}, []string{"invoke 0 txn [[:w x 1] [:w x 2]]", "ok 0 txn [[:w x 1] [:w x 2]]", "invoke 1 txn [[:r x nil]]", "ok 1 txn [[:r x 1]]"}, "G1b", ""},
 		{"circular information flow", "rw-register", Options{Level: checkers.ReadCommitted}, []string{"invoke 0 txn [[:w x 1] [:r y nil]]", "invoke 1 txn [[:w y 1] [:r x nil]]", "ok 0 txn [[:w x 1] [:r y 1]]", "ok 1 txn [[:w y 1] [:r x 1]]"}, "G1c", ""},
-		{"a value that may have been there at first", "rw-register", Options{}, []string{"invoke 0 txn [[:r x nil] [:w x 1]]", "ok 0 txn [[:r x 0] [:w x 1]]"}, "garbage read", "--initial 0 says"},
+		{"a value that may have been there at first", "rw-register", Options{}, []string{"invoke 0 txn [[:r x nil] [:w x 1]]", "ok 0 txn [[:r x 0] [:w x 1]]"}, "garbage read", "use --initial 0 if"},
 		{"a value at first", "rw-register", Options{Initial: "0"}, []string{"invoke 0 txn [[:r x nil] [:w x 1]]", "ok 0 txn [[:r x 0] [:w x 1]]"}, "valid", ""},
 
 		{"many registers", "multi-register", Options{}, []string{"invoke 0 txn [[:write x 1] [:write y 1]]", "ok 0 txn [[:write x 1] [:write y 1]]", "invoke 1 txn [[:read x nil] [:read y nil]]", "ok 1 txn [[:read x 1] [:read y 1]]"}, "valid", ""},
-		{"many registers that may have held a value", "multi-register", Options{}, []string{"invoke 1 txn [[:read x nil]]", "ok 1 txn [[:read x 0]]"}, "not linearizable", "--initial 0 says"},
+		{"many registers that may have held a value", "multi-register", Options{}, []string{"invoke 1 txn [[:read x nil]]", "ok 1 txn [[:read x 0]]"}, "not linearizable", "use --initial 0 if"},
 		{"many registers that held a value", "multi-register", Options{Initial: "0"}, []string{"invoke 1 txn [[:read x nil]]", "ok 1 txn [[:read x 0]]"}, "valid", ""},
-		{"many registers that held what was written later", "multi-register", Options{}, []string{"invoke 1 txn [[:read x nil]]", "ok 1 txn [[:read x 0]]", "invoke 1 txn [[:write x 0]]", "ok 1 txn [[:write x 0]]"}, "not linearizable", "--initial 0 says"},
+		{"many registers that held what was written later", "multi-register", Options{}, []string{"invoke 1 txn [[:read x nil]]", "ok 1 txn [[:read x 0]]", "invoke 1 txn [[:write x 0]]", "ok 1 txn [[:write x 0]]"}, "not linearizable", "use --initial 0 if"},
 		{"many registers, half written", "multi-register", Options{}, []string{"invoke 0 txn [[:write x 1] [:write y 1]]", "ok 0 txn [[:write x 1] [:write y 1]]", "invoke 1 txn [[:read x nil] [:read y nil]]", "ok 1 txn [[:read x 1] [:read y nil]]"}, "not linearizable", ""},
 		{"many registers, half seen", "multi-register", Options{NilUnknown: true}, []string{"invoke 0 txn [[:write x 1] [:write y 1]]", "ok 0 txn [[:write x 1] [:write y 1]]", "invoke 1 txn [[:read x nil] [:read y nil]]", "ok 1 txn [[:read x 1] [:read y nil]]"}, "valid", ""},
 
@@ -127,7 +127,7 @@ func TestModels(t *testing.T) {
 		{"released by another", "lock", Options{}, []string{"invoke 0 acquire nil", "ok 0 acquire nil", "invoke 1 release nil", "ok 1 release nil"}, "release without acquire", "--model mutex"},
 		{"anybody releases", "mutex", Options{}, []string{"invoke 0 acquire nil", "ok 0 acquire nil", "invoke 1 release nil", "ok 1 release nil", "invoke 1 acquire nil", "ok 1 acquire nil"}, "valid", ""},
 		{"a mutex that two hold", "knossos-mutex", Options{}, []string{"invoke 0 acquire nil", "ok 0 acquire nil", "invoke 1 acquire nil", "ok 1 acquire nil"}, "not linearizable", ""},
-		{"acquired again", "lock", Options{}, []string{"invoke 0 acquire nil", "ok 0 acquire nil", "invoke 0 acquire nil", "ok 0 acquire nil"}, "mutual exclusion violated", "No model here"},
+		{"acquired again", "lock", Options{}, []string{"invoke 0 acquire nil", "ok 0 acquire nil", "invoke 0 acquire nil", "ok 0 acquire nil"}, "mutual exclusion violated", "No model supports reentrant"},
 
 		{"delivered twice", "queue", Options{AtLeastOnce: true}, []string{"invoke 0 enqueue 1", "ok 0 enqueue 1", "invoke 0 dequeue nil", "ok 0 dequeue 1", "invoke 0 dequeue nil", "ok 0 dequeue 1"}, "valid", "1 of 2 dequeued elements"},
 		{"delivered once", "total-queue", Options{}, []string{"invoke 0 enqueue 1", "ok 0 enqueue 1", "invoke 0 dequeue nil", "ok 0 dequeue 1", "invoke 0 dequeue nil", "ok 0 dequeue 1"}, "duplicated element", ""},

@@ -19,16 +19,16 @@ func (m moment) before(n moment) bool {
 	return m.whole < n.whole || m.whole == n.whole && m.part < n.part
 }
 
-// clock is a moment as operations have it: a fraction means that a file counts in seconds.
-func (m moment) clock() clock.Time {
+// clockTime is a moment as operations have it: a fraction means that a file counts in seconds.
+func (m moment) clockTime() clock.Time {
 	if m.part != 0 && m.whole < math.MaxInt64/int64(time.Second) {
 		return clock.Time(m.whole*int64(time.Second) + m.part)
 	}
 	return clock.Time(m.whole)
 }
 
-// momentOf reads a number, or a date with a time of day.
-func momentOf(v value) (moment, bool) {
+// parseMoment reads a number, or a date with a time of day.
+func parseMoment(v value) (moment, bool) {
 	switch v.kind() {
 	case integer:
 		return moment{whole: v.node().num}, true

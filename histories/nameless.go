@@ -19,11 +19,11 @@ func (r *reader) newClient() *client {
 	return c
 }
 
-// someone is the client of an entry without a process; nil if that is a message, and no operation.
-func (r *reader) someone(e *entry) (*client, error) {
+// findNamelessClient is the client of an entry without a process; nil if that is a message, and no operation.
+func (r *reader) findNamelessClient(e *entry) (*client, error) {
 	if e.kind == "invoke" {
 		c := r.newClient()
-		r.nameless = append(r.nameless, nameless{c, keyField(e), gist(e.value)})
+		r.nameless = append(r.nameless, nameless{c, keyField(e), matchKey(e.value)})
 		return c, nil
 	}
 	var fits []int
@@ -33,8 +33,8 @@ func (r *reader) someone(e *entry) (*client, error) {
 		}
 	}
 	if len(fits) > 1 {
-		key, ended := keyField(e), gist(e.value)
-		fits = slices.DeleteFunc(fits, func(i int) bool { return !r.nameless[i].fits(key, ended) })
+		key, ended := keyField(e), matchKey(e.value)
+		fits = slices.DeleteFunc(fits, func(i int) bool { return !r.nameless[i].matchesEnd(key, ended) })
 	}
 	if len(fits) > 1 && r.areAlike(fits) {
 		fits = fits[:1]
@@ -45,14 +45,14 @@ func (r *reader) someone(e *entry) (*client, error) {
 		r.nameless = slices.Delete(r.nameless, fits[0], fits[0]+1)
 		return c, nil
 	case len(fits) > 1:
-		return nil, problemf(e.line, "there is no process, and this may end what began in line %d or in line %d; it should be a number from 0 on", r.nameless[fits[0]].client.line, r.nameless[fits[1]].client.line)
+		return nil, problemf(e.line, "there is no process, and this may complete the operation of line %d or of line %d; it should be a non-negative integer", r.nameless[fits[0]].client.line, r.nameless[fits[1]].client.line)
 	case e.kind == "info":
 		r.passed["without a process"]++
 		return nil, nil
 	case !r.invoked:
 		return r.newClient(), nil
 	}
-	return nil, problemf(e.line, "there is no process, and no open %s that this could end; it should be a number from 0 on, or nemesis", e.f)
+	return nil, problemf(e.line, "there is no process, and no open %s that this could end; it should be a non-negative integer, or nemesis", e.f)
 }
 
 // areAlike tells whether open operations differ in nothing but when they began. Then it does not matter which of them has ended,
@@ -79,8 +79,8 @@ func keyField(e *entry) string {
 	return e.key.whole()
 }
 
-// gist is what an invocation and its end have in common: a value, or the names and keys of what a transaction does.
-func gist(v value) (parts []string) {
+// matchKey is what an invocation and its end have in common: a value, or the names and keys of what a transaction does.
+func matchKey(v value) (parts []string) {
 	if v.kind() != list {
 		return []string{v.whole()}
 	}
@@ -94,8 +94,8 @@ func gist(v value) (parts []string) {
 	return parts
 }
 
-// fits tells whether an operation may have ended so. What it had yet to find is nil.
-func (o *nameless) fits(key string, ended []string) bool {
+// matchesEnd tells whether an operation may have ended so. What it had yet to find is nil.
+func (o *nameless) matchesEnd(key string, ended []string) bool {
 	if o.key != "" && key != "" && o.key != key {
 		return false
 	}
@@ -105,10 +105,10 @@ func (o *nameless) fits(key string, ended []string) bool {
 	return slices.EqualFunc(o.asked, ended, func(asked, ended string) bool { return asked == "nil" || asked == ended })
 }
 
-// unbegun takes the end of an operation for all of it, in a file without a single invocation. It may have begun at any time.
-func (r *reader) unbegun(e *entry, c *client) error {
+// addEndOnly takes the end of an operation for all of it, in a file without a single invocation. It may have begun at any time.
+func (r *reader) addEndOnly(e *entry, c *client) error {
 	if r.nothingBegins == nil {
-		r.nothingBegins = problemf(e.line, "%s of %s by process %s, which has invoked nothing; what was before the first line cannot be known, so the file should begin where the run does", e.kind, e.f, e.process)
+		r.nothingBegins = problemf(e.line, "%s of %s by process %s, which has invoked nothing; the file should begin at the start of the run", e.kind, e.f, e.process)
 	}
 	if r.invoked {
 		return r.nothingBegins
@@ -116,8 +116,8 @@ func (r *reader) unbegun(e *entry, c *client) error {
 	if c.line > 0 { // processes do one thing at a time, and these may overlap
 		c = r.newClient()
 	}
-	if err := r.open(e, c, 0); err != nil {
+	if err := r.openOperation(e, c, 0); err != nil {
 		return err
 	}
-	return r.end(e, c, uint64(r.history.Entries))
+	return r.endOperation(e, c, uint64(r.history.Entries))
 }

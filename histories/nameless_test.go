@@ -23,11 +23,11 @@ func TestWithoutProcesses(t *testing.T) {
 		{"alike", "register", []string{"invoke read nil", "invoke write 1", "ok write 1", "invoke read nil", "ok read 1", "ok read nil"}, "valid"},
 		{"alike, and too late for both", "register", []string{"invoke write 1", "ok write 1", "invoke read nil", "invoke read nil", "ok read 1", "ok read nil"}, "stale read"},
 		{"told apart by the key's field", "register", []string{"invoke write 1, :key x", "ok write 1, :key x", "invoke read nil, :key x", "invoke read nil, :key y", "ok read nil, :key y", "ok read 1, :key x"}, "valid"},
-		{"not told apart", "register", []string{"invoke write nil", "invoke write 1", "ok write 1"}, "line 3: there is no process, and this may end what began in line 1 or in line 2"},
+		{"not told apart", "register", []string{"invoke write nil", "invoke write 1", "ok write 1"}, "line 3: there is no process, and this may complete the operation of line 1 or of line 2"},
 		{"nothing to end", "register", []string{"invoke write 1", "ok read 1"}, "line 2: there is no process, and no open read that this could end"},
 		{"messages", "register", []string{"invoke write 1", "info start nil", "info write 1", "invoke read nil", "ok read 1"}, "valid"},
 		{"one of unknown outcome", "register", []string{"invoke write 1", "info write 1", "invoke write 2", "ok write 2", "invoke read nil", "ok read 1"}, "valid"},
-		{"a lock has a holder", "lock", []string{"invoke acquire nil", "ok acquire nil"}, "only the one that holds a lock may release it"},
+		{"a lock has a holder", "lock", []string{"invoke acquire nil", "ok acquire nil"}, "only the holder may release a lock"},
 		{"a mutex has none", "mutex", []string{"invoke acquire nil", "ok acquire nil", "invoke release nil", "ok release nil", "invoke acquire nil", "ok acquire nil"}, "valid"},
 		{"polls by anybody", "log", []string{"invoke send [[:send k 1] [:send k 2]]", "ok send [[:send k [0 1]] [:send k [1 2]]]", "invoke poll [[:poll]]", "ok poll [[:poll {k [[1 2]]}]]", "invoke poll [[:poll]]", "ok poll [[:poll {k [[0 1]]}]]"}, "valid"},
 

@@ -6,13 +6,13 @@ import (
 	"strconv"
 )
 
-// number adds a number as it is written in EDN or JSON. Whole numbers are the same however they are written: 42, 42.0, 4.2e1,
+// canonicalNumber adds a number as it is written in EDN or JSON. Whole numbers are the same however they are written: 42, 42.0, 4.2e1,
 // 42N and 42M. Others have one text for each value, as 1.5 for 1.50.
-func (t *tree) number(token []byte) int32 {
+func (t *tree) canonicalNumber(token []byte) int32 {
 	if n, ok := parseInt(token); ok {
 		return t.add(node{kind: integer, num: n})
 	}
-	digits, exponent, negative, ok := decimal(token)
+	digits, exponent, negative, ok := splitDecimal(token)
 	if !ok { // a ratio, or another base
 		return t.add(node{kind: other, text: token})
 	}
@@ -40,8 +40,8 @@ func (t *tree) number(token []byte) int32 {
 	return t.add(node{kind: other, text: b})
 }
 
-// decimal takes a number apart: it is digits, which neither begin nor end with a zero, times ten to the power of exponent.
-func decimal(token []byte) (digits []byte, exponent int, negative, ok bool) {
+// splitDecimal takes a number apart: it is digits, which neither begin nor end with a zero, times ten to the power of exponent.
+func splitDecimal(token []byte) (digits []byte, exponent int, negative, ok bool) {
 	if len(token) > 0 && (token[0] == '-' || token[0] == '+') {
 		negative = token[0] == '-'
 		token = token[1:]

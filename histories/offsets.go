@@ -48,7 +48,7 @@ func withoutGaps(ops []*sim.Op) (dense []*sim.Op, note string, ok bool) {
 	if !ok {
 		return nil, "", false
 	}
-	note = "offsets have gaps, and are told without them"
+	note = "offsets have gaps, and are shown renumbered without them"
 	for _, op := range ops {
 		c := *op
 		switch o := op.Input.(type) {
@@ -72,7 +72,7 @@ func withoutGaps(ops []*sim.Op) (dense []*sim.Op, note string, ok bool) {
 				break
 			}
 			if l.vague {
-				note = "offsets have gaps, and some records do not tell theirs; reads that begin at an offset were not judged"
+				note = "offsets have gaps, and some records have none; reads that begin at an offset were not checked"
 				continue
 			}
 			o.From = l.rank(o.From)

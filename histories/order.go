@@ -18,8 +18,8 @@ import (
 // errDisorder asks for a file to be read as a whole.
 var errDisorder = errors.New("the entries are not in order")
 
-// rewindable makes sure that a file can be read twice. What comes from another program is kept in memory.
-func rewindable(in io.Reader) (io.Reader, func() error, error) {
+// makeRewindable makes sure that a file can be read twice. What comes from another program is kept in memory.
+func makeRewindable(in io.Reader) (io.Reader, func() error, error) {
 	if s, ok := in.(io.Seeker); ok {
 		if from, err := s.Seek(0, io.SeekCurrent); err == nil {
 			return in, func() error { _, err := s.Seek(from, io.SeekStart); return err }, nil
@@ -33,7 +33,7 @@ func rewindable(in io.Reader) (io.Reader, func() error, error) {
 			break
 		}
 		if err == nil {
-			err = memory.take(int(n))
+			err = memory.countBytes(int(n))
 		}
 		if err != nil {
 			return nil, nil, err
@@ -43,13 +43,13 @@ func rewindable(in io.Reader) (io.Reader, func() error, error) {
 	return r, func() error { _, err := r.Seek(0, io.SeekStart); return err }, nil
 }
 
-// judgeAll reads a file as a whole. It may have many runs of a test, of which each is judged by itself.
-func judgeAll(s source, format Format, m *Model, o Options) (*History, checkers.Result, error) {
-	all, err := gather(s)
+// checkWholeFile reads a file as a whole. It may have many runs of a test, of which each is judged by itself.
+func checkWholeFile(s source, format Format, m *Model, o Options) (*History, checkers.Result, error) {
+	all, err := gatherEntries(s)
 	if err != nil {
 		return nil, checkers.Result{}, err
 	}
-	runs, note, unordered := arrange(all, format)
+	runs, note, unordered := arrangeRuns(all, format)
 	if len(runs) == 0 {
 		return nil, checkers.Result{}, unordered
 	}
@@ -62,7 +62,7 @@ func judgeAll(s source, format Format, m *Model, o Options) (*History, checkers.
 			return nil, checkers.Result{}, err
 		}
 		if len(runs) > 1 {
-			note = fmt.Sprintf("the file has %d runs, and each was judged by itself; this is run %d, from line %d on", len(runs), i+1, run[0].line)
+			note = fmt.Sprintf("the file has %d runs, and each was checked separately; this is run %d, from line %d on", len(runs), i+1, run[0].line)
 		}
 		if note != "" {
 			h.Notes = append(h.Notes, note)
@@ -77,7 +77,7 @@ func judgeAll(s source, format Format, m *Model, o Options) (*History, checkers.
 	if unordered != nil && result.Verdict != checkers.Valid {
 		return nil, checkers.Result{}, unordered
 	}
-	if len(runs) == 1 || result.Verdict != checkers.Invalid || format == Register || !timed(all) || beginTogether(runs) {
+	if len(runs) == 1 || result.Verdict != checkers.Invalid || format == Register || !allHaveTimes(all) || beginTogether(runs) {
 		return worst, result, nil
 	}
 	// What looks like runs may be the logs of clients that have many threads each. By chance, runs hardly fit into one another.
@@ -113,7 +113,7 @@ type kept struct {
 	alone bool // it counts as of another client than all others
 }
 
-func gather(s source) ([]kept, error) {
+func gatherEntries(s source) ([]kept, error) {
 	var all []kept
 	var room []byte // of texts
 	keep := func(b []byte) []byte {
@@ -133,17 +133,17 @@ func gather(s source) ([]kept, error) {
 		} else if err != nil {
 			return nil, err
 		}
-		if err := memory.take(len(e.text)); err != nil {
+		if err := memory.countBytes(len(e.text)); err != nil {
 			return nil, err
 		}
 		k := kept{text: keep(e.text), line: e.line, part: e.part, begins: e.kind == "invoke", f: e.f}
 		k.who, _ = whoOf(&e)
-		k.index, k.indexed = e.numbered()
-		k.at, k.timed = momentOf(e.time)
+		k.index, k.indexed = e.parseIndex()
+		k.at, k.timed = parseMoment(e.time)
 		if key, ok := e.key.scalar(nil); ok {
 			k.key, k.keyType = key, typeOf(e.key)
 		}
-		what, err := e.message()
+		what, err := e.describeNonOperation()
 		k.client = err == nil && what == "" && !e.process.isNull()
 		if k.begins && k.client {
 			invokes[k.who] = true
@@ -154,7 +154,7 @@ func gather(s source) ([]kept, error) {
 		}
 		k.client = !e.process.isNull()
 		spans++
-		two, err := halves(&e, k, spans)
+		two, err := splitSpan(&e, k, spans)
 		if err != nil {
 			return nil, err
 		}
@@ -213,25 +213,25 @@ func pairKeys(run []kept) {
 	}
 }
 
-// arrange puts entries in the order in which they happened: by their indices, or else by their times. The entries of different
+// arrangeRuns puts entries in the order in which they happened: by their indices, or else by their times. The entries of different
 // runs have nothing to do with each other. With an error, what looks like runs may be the logs of clients, in an order that
 // nobody knows: they are runs if each makes sense by itself.
-func arrange(all []kept, format Format) (runs [][]kept, note string, err error) {
+func arrangeRuns(all []kept, format Format) (runs [][]kept, note string, err error) {
 	if slices.ContainsFunc(all, func(k kept) bool { return k.half > 0 }) {
-		return [][]kept{bySpans(all)}, "", nil
+		return [][]kept{sortSpans(all)}, "", nil
 	}
-	if distinct(all) {
+	if hasDistinctIndices(all) {
 		whole := sortByIndex(all)
 		if !whole {
-			number(all)
+			numberEntries(all)
 		}
 		return [][]kept{all}, "", nil
 	}
-	if !isPaired(all) && timed(all) { // the latest comes first, or the file is sorted by something else than time
+	if !isPaired(all) && allHaveTimes(all) { // the latest comes first, or the file is sorted by something else than time
 		sorted := slices.Clone(all)
-		slices.SortStableFunc(sorted, func(a, b kept) int { return compare(a.at, b.at) })
+		slices.SortStableFunc(sorted, func(a, b kept) int { return compareEntries(a.at, b.at) })
 		if isPaired(sorted) {
-			return [][]kept{number(sorted)}, "", nil
+			return [][]kept{numberEntries(sorted)}, "", nil
 		}
 	}
 	if format == Register && all[0].part != all[len(all)-1].part {
@@ -244,55 +244,55 @@ func arrange(all []kept, format Format) (runs [][]kept, note string, err error) 
 			from = to
 		}
 		if isTorn(runs) { // text in the midst of a run looks like a heading
-			return [][]kept{number(all)}, "", nil
+			return [][]kept{numberEntries(all)}, "", nil
 		}
 		for _, run := range runs {
-			number(run)
+			numberEntries(run)
 		}
 		return runs, "", nil
 	}
-	parts := cut(all)
+	parts := splitIntoParts(all)
 	if isTorn(parts) { // indices are no order: each client may count its own entries
 		for i := range all {
 			all[i].indexed = false
 		}
-		note = "the indices say nothing of the order, and were passed over"
-		parts = cut(all)
+		note = "the indices do not give an order, and were ignored"
+		parts = splitIntoParts(all)
 	}
 	if isTorn(parts) { // nor are times: a clock may have been set back
-		return [][]kept{number(all)}, note, nil
+		return [][]kept{numberEntries(all)}, note, nil
 	}
 	if len(parts) == 1 {
-		if timed(all) {
-			slices.SortStableFunc(all, func(a, b kept) int { return compare(a.at, b.at) })
+		if allHaveTimes(all) {
+			slices.SortStableFunc(all, func(a, b kept) int { return compareEntries(a.at, b.at) })
 		}
-		return [][]kept{number(all)}, note, nil
+		return [][]kept{numberEntries(all)}, note, nil
 	}
-	shared, busy := sharing(parts), slices.ContainsFunc(parts, hasMany) || beginTogether(parts)
+	shared, busy := sharesProcesses(parts), slices.ContainsFunc(parts, hasManyProcesses) || beginTogether(parts)
 	switch {
 	case shared && busy && format == Register: // the clock of the machine was set back
-		return [][]kept{number(all)}, "", nil
+		return [][]kept{numberEntries(all)}, "", nil
 	case shared && busy:
 		for _, part := range parts {
-			number(part)
+			numberEntries(part)
 		}
 		return parts, "", nil
-	case !timed(all):
+	case !allHaveTimes(all):
 		second := parts[1][0]
 		if !shared {
 			parts = nil
 		}
 		for _, part := range parts {
-			number(part)
+			numberEntries(part)
 		}
-		return parts, "", problemf(second.line, "another log begins here, as of another client; what of them happened first is known only if each entry has a time")
+		return parts, "", problemf(second.line, "another client's log seems to begin here; several logs can be ordered only if each entry has a time")
 	}
 	merged, note := mergeLogs(parts, shared)
 	return [][]kept{merged}, note, nil
 }
 
-// number gives entries their steps, from 1 on.
-func number(run []kept) []kept {
+// numberEntries gives entries their steps, from 1 on.
+func numberEntries(run []kept) []kept {
 	for i := range run {
 		run[i].step = uint64(i + 1)
 	}
@@ -309,11 +309,11 @@ func mergeLogs(parts [][]kept, shared bool) (all []kept, note string) {
 		}
 	}
 	note = fmt.Sprintf("the file has the logs of %d clients, which were put in order by their times", len(parts))
-	return number(merge(parts)), note
+	return numberEntries(mergeByTime(parts)), note
 }
 
-// distinct tells whether entries have an index each, but for some that have none; at least half must have one.
-func distinct(all []kept) bool {
+// hasDistinctIndices tells whether entries have an index each, but for some that have none; at least half must have one.
+func hasDistinctIndices(all []kept) bool {
 	seen := make(map[int64]bool)
 	for _, k := range all {
 		if k.indexed && seen[k.index] {
@@ -343,18 +343,18 @@ func sortByIndex(all []kept) bool {
 	return whole
 }
 
-func compare(a, b moment) int {
+func compareEntries(a, b moment) int {
 	return cmp.Or(cmp.Compare(a.whole, b.whole), cmp.Compare(a.part, b.part))
 }
 
-// timed tells whether all that belongs to operations has a time.
-func timed(all []kept) bool {
+// allHaveTimes tells whether all that belongs to operations has a time.
+func allHaveTimes(all []kept) bool {
 	return !slices.ContainsFunc(all, func(k kept) bool { return k.client && !k.timed })
 }
 
-// cut finds where a file goes on with another log: with another list, where indices begin anew, or where the times of a process
+// splitIntoParts finds where a file goes on with another log: with another list, where indices begin anew, or where the times of a process
 // do.
-func cut(all []kept) [][]kept {
+func splitIntoParts(all []kept) [][]kept {
 	var parts [][]kept
 	from, back := 0, 0 // where the part begins, and where times went back in it
 	last := make(map[who]moment)
@@ -385,8 +385,8 @@ func cut(all []kept) [][]kept {
 	return append(parts, all[from:])
 }
 
-// sharing tells whether a process is in many parts.
-func sharing(parts [][]kept) bool {
+// sharesProcesses tells whether a process is in many parts.
+func sharesProcesses(parts [][]kept) bool {
 	in := make(map[who]int)
 	for i, part := range parts {
 		for _, k := range part {
@@ -444,15 +444,15 @@ func beginTogether(parts [][]kept) bool {
 	return !slices.ContainsFunc(parts, func(part []kept) bool { return !part[0].timed || part[0].at != parts[0][0].at })
 }
 
-// hasMany tells whether a part has many processes, as a run has, and the log of a client hardly ever.
-func hasMany(part []kept) bool {
+// hasManyProcesses tells whether a part has many processes, as a run has, and the log of a client hardly ever.
+func hasManyProcesses(part []kept) bool {
 	first := slices.IndexFunc(part, func(k kept) bool { return k.client })
 	return first >= 0 && slices.ContainsFunc(part[first:], func(k kept) bool { return k.client && k.who != part[first].who })
 }
 
-// merge puts logs in order by their times, of which each has its own entries in order. At the same time, what begins comes first:
+// mergeByTime puts logs in order by their times, of which each has its own entries in order. At the same time, what begins comes first:
 // then nothing is said to have happened before something else that may have come later.
-func merge(parts [][]kept) []kept {
+func mergeByTime(parts [][]kept) []kept {
 	var all []kept
 	for {
 		first := -1
@@ -464,7 +464,7 @@ func merge(parts [][]kept) []kept {
 				first = i
 				continue
 			}
-			order := compare(part[0].at, parts[first][0].at)
+			order := compareEntries(part[0].at, parts[first][0].at)
 			if order < 0 || order == 0 && part[0].begins && !parts[first][0].begins {
 				first = i
 			}

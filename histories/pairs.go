@@ -89,7 +89,7 @@ type client struct {
 	keyType scalarType
 }
 
-func read(s source, format Format, c converter) (*History, error) {
+func readHistory(s source, format Format, c converter) (*History, error) {
 	r := &reader{convert: c, history: &History{Format: format},
 		clients: make(map[who]*client), taken: make(map[sim.NodeID]bool), passed: make(map[string]int)}
 	var e entry
@@ -101,13 +101,13 @@ func read(s source, format Format, c converter) (*History, error) {
 			return r.history, r.finish()
 		}
 		if err == nil {
-			err = r.take(&e)
+			err = r.addEntry(&e)
 		}
 		if _, bad := err.(*problem); bad && !e.ordered && (r.last.indexed || r.last.timed) {
 			err = errDisorder // it may be wrong only in this place: the latest may come first, or the file be sorted by something else
 		}
 		if err == nil {
-			err = memory.take(len(e.text))
+			err = memory.countBytes(len(e.text))
 		}
 		if err != nil {
 			return nil, err
@@ -126,29 +126,29 @@ func (r *reader) finish() error {
 	list := strings.Join(passed, ", ")
 	switch {
 	case h.Entries == 0:
-		return problemf(0, "there is no entry in it; a history has at least one")
+		return problemf(0, "it has no entries; a history has at least one")
 	case len(h.Ops) == 0 && r.typeless != nil:
 		return r.typeless
 	case len(h.Ops) == 0 && len(passed) > 0:
-		return problemf(0, "there is no operation in it, but %s; an operation has a type, a process, f and a value", list)
+		return problemf(0, "it has no operations, only %s; an operation has a type, a process, f and a value", list)
 	case len(passed) > 0:
-		h.Notes = append(h.Notes, "passed over: "+list)
+		h.Notes = append(h.Notes, "ignored: "+list)
 	}
 	if n := len(r.crashed); n > 0 {
-		h.Notes = append(h.Notes, fmt.Sprintf("taken as of unknown outcome, since their processes went on without an end: %s", some(r.crashed)))
+		h.Notes = append(h.Notes, fmt.Sprintf("outcome unknown, since the process continued without a completion: %s", abbreviateList(r.crashed)))
 	}
 	if r.alike > 0 {
 		slices.SortStableFunc(h.Ops, func(a, b *sim.Op) int { return cmp.Compare(a.Call, b.Call) })
 		for i, op := range h.Ops {
 			op.ID = i
 		}
-		h.Notes = append(h.Notes, fmt.Sprintf("operations without a process that were alike, and under way at a time: %d; nobody knows which of them ended first, so each may have begun when the first of them did", r.alike))
+		h.Notes = append(h.Notes, fmt.Sprintf("identical concurrent operations without a process: %d; their completions are ambiguous, so each is assumed to begin with the first of them", r.alike))
 	}
 	if r.nothingBegins != nil {
 		h.Notes = append(h.Notes, "no entry says when an operation began, so each may have come before any other")
 	}
 	if len(r.names) > 0 {
-		h.Notes = append(h.Notes, "processes by other names: "+some(r.names))
+		h.Notes = append(h.Notes, "renamed processes: "+abbreviateList(r.names))
 	}
 	return nil
 }
@@ -160,8 +160,8 @@ func plural(n int) string {
 	return fmt.Sprintf("%d entries", n)
 }
 
-// some is a list that does not grow too long to read.
-func some(list []string) string {
+// abbreviateList is a list that does not grow too long to read.
+func abbreviateList(list []string) string {
 	const most = 5
 	if len(list) > most {
 		return fmt.Sprintf("%s and %d more", strings.Join(list[:most], ", "), len(list)-most)
@@ -169,16 +169,16 @@ func some(list []string) string {
 	return strings.Join(list, ", ")
 }
 
-func (r *reader) take(e *entry) error {
+func (r *reader) addEntry(e *entry) error {
 	if !e.ordered && !r.invoked && e.isSpan() {
 		return errDisorder
 	}
 	r.history.Entries++
-	step, err := r.step(e)
+	step, err := r.stepOf(e)
 	if err != nil {
 		return err
 	}
-	what, err := e.message()
+	what, err := e.describeNonOperation()
 	if err != nil {
 		return err
 	}
@@ -191,28 +191,28 @@ func (r *reader) take(e *entry) error {
 		}
 		return nil
 	}
-	c, err := r.client(e)
+	c, err := r.findClient(e)
 	switch {
 	case c == nil:
 		return err
 	case e.kind == "invoke":
-		return r.begin(e, c, step)
+		return r.beginOperation(e, c, step)
 	}
-	return r.end(e, c, step)
+	return r.endOperation(e, c, step)
 }
 
-// step is the number of an entry: its index, or how many there are.
-func (r *reader) step(e *entry) (uint64, error) {
+// stepOf is the number of an entry: its index, or how many there are.
+func (r *reader) stepOf(e *entry) (uint64, error) {
 	if e.ordered {
-		e.at, _ = momentOf(e.time)
+		e.at, _ = parseMoment(e.time)
 		return e.step, nil
 	}
-	index, indexed := e.numbered()
+	index, indexed := e.parseIndex()
 	if !e.index.isNull() && (!indexed || index < 0 || index == math.MaxInt64) {
-		return 0, problemf(e.line, "the index is %s; it should be a number from 0 on", e.index)
+		return 0, problemf(e.line, "the index is %s; it should be a non-negative integer", e.index)
 	}
 	timed := false
-	if e.at, timed = momentOf(e.time); indexed {
+	if e.at, timed = parseMoment(e.time); indexed {
 		timed = false
 	}
 	last := &r.last
@@ -228,8 +228,8 @@ func (r *reader) step(e *entry) (uint64, error) {
 	return uint64(r.history.Entries), nil
 }
 
-// numbered is the index of an entry. Jepsen writes -1 where there is none yet.
-func (e *entry) numbered() (int64, bool) {
+// parseIndex is the index of an entry. Jepsen writes -1 where there is none yet.
+func (e *entry) parseIndex() (int64, bool) {
 	index, ok := e.index.wholeNumber()
 	if index == -1 {
 		e.index = value{}
@@ -240,8 +240,8 @@ func (e *entry) numbered() (int64, bool) {
 // nemesis is what Jepsen calls who brings about faults.
 const nemesis = "of nemesis"
 
-// message is what an entry is if it is no operation, but something else that a tool has noted; "" if it is one.
-func (e *entry) message() (what string, err error) {
+// describeNonOperation is what an entry is if it is no operation, but something else that a tool has noted; "" if it is one.
+func (e *entry) describeNonOperation() (what string, err error) {
 	nobody := e.process.isNull()
 	switch {
 	case e.process.isNemesis(), e.isFault():
@@ -260,7 +260,7 @@ func (e *entry) message() (what string, err error) {
 }
 
 func (e *entry) lacksType() error {
-	return problemf(e.line, "%s", e.lacks("type", "invoke, ok, fail or info"))
+	return problemf(e.line, "%s", e.describeMissing("type", "invoke, ok, fail or info"))
 }
 
 // faults are what nemeses do, by the first words of their names.
@@ -288,15 +288,15 @@ func whoOf(e *entry) (w who, ok bool) {
 	return w, true
 }
 
-// client is who invokes or ends an operation. It is nil for an entry that is passed over: a process with a name that only ever
+// findClient is who invokes or ends an operation. It is nil for an entry that is passed over: a process with a name that only ever
 // informs is a nemesis.
-func (r *reader) client(e *entry) (*client, error) {
+func (r *reader) findClient(e *entry) (*client, error) {
 	if e.process.isNull() {
-		return r.someone(e)
+		return r.findNamelessClient(e)
 	}
 	w, ok := whoOf(e)
 	if !ok {
-		return nil, problemf(e.line, "the process is %s; it should be a number from 0 on, or nemesis", e.process)
+		return nil, problemf(e.line, "the process is %s; it should be a non-negative integer, or nemesis", e.process)
 	}
 	c := r.clients[w]
 	if c == nil && w.name != "" && e.kind == "info" {
@@ -337,21 +337,21 @@ func (r *reader) freeID(w who) sim.NodeID {
 	return sim.NodeID(n)
 }
 
-func (r *reader) begin(e *entry, c *client, step uint64) error {
+func (r *reader) beginOperation(e *entry, c *client, step uint64) error {
 	if r.invoked = true; r.nothingBegins != nil {
 		return r.nothingBegins
 	}
-	return r.open(e, c, step)
+	return r.openOperation(e, c, step)
 }
 
-func (r *reader) open(e *entry, c *client, step uint64) error {
+func (r *reader) openOperation(e *entry, c *client, step uint64) error {
 	if c.op != nil { // it has crashed, as a process of Jepsen would, which goes on by another number
 		r.crashed = append(r.crashed, fmt.Sprintf("%s of line %d", c.f, c.line))
 		c.op.Outcome, c.op.Return = sim.Info, step
 		c.again = true
 	}
 	r.moveTo(position{step: step})
-	input, err := r.convert.input(e)
+	input, err := r.convert.parseInput(e)
 	if err != nil {
 		return conversionProblem(e, err)
 	}
@@ -361,7 +361,7 @@ func (r *reader) open(e *entry, c *client, step uint64) error {
 	op := &r.spare[0]
 	r.spare = r.spare[1:]
 	h := r.history
-	*op = sim.Op{ID: len(h.Ops), Client: c.id, Input: input, Call: step, Invoked: e.at.clock()}
+	*op = sim.Op{ID: len(h.Ops), Client: c.id, Input: input, Call: step, Invoked: e.at.clockTime()}
 	h.Ops = append(h.Ops, op)
 	c.op, c.f, c.line = op, e.f, e.line
 	r.noteFinal(e, op)
@@ -383,21 +383,21 @@ func (r *reader) noteFinal(e *entry, op *sim.Op) {
 	}
 }
 
-func (r *reader) end(e *entry, c *client, step uint64) error {
+func (r *reader) endOperation(e *entry, c *client, step uint64) error {
 	outcome, ok := outcomes[e.kind]
 	switch {
 	case !ok:
 		return problemf(e.line, "the type is %q; it should be invoke, ok, fail or info", e.kind)
 	case c.op == nil && (c.line == 0 || r.nothingBegins != nil):
-		return r.unbegun(e, c)
+		return r.addEndOnly(e, c)
 	case c.op == nil:
 		return problemf(e.line, "%s of %s by process %s, which has nothing open; an invoke should come before it", e.kind, e.f, e.process)
 	case e.f == "" && c.f != "":
-		return problemf(e.line, "%s", e.lacks("f", fmt.Sprintf("the operation: %s, as in line %d", c.f, c.line)))
+		return problemf(e.line, "%s", e.describeMissing("f", fmt.Sprintf("the operation: %s, as in line %d", c.f, c.line)))
 	case e.f != c.f:
 		return problemf(e.line, "%s of %s by process %s, whose %s of line %d is open; the two should be the same", e.kind, e.f, e.process, c.f, c.line)
 	case c.again && c.endsAnother(e):
-		return problemf(e.line, "%s of %s %s by process %s, whose %s %s of line %d is open; what does many things at a time should be many processes", e.kind, e.f, e.value, e.process, c.f, c.value, c.line)
+		return problemf(e.line, "%s of %s %s by process %s, whose %s %s of line %d is open; concurrent operations need separate processes", e.kind, e.f, e.value, e.process, c.f, c.value, c.line)
 	}
 	if e.key.isNull() && len(c.key) > 0 {
 		e.key = c.keyOf(e)
@@ -406,16 +406,16 @@ func (r *reader) end(e *entry, c *client, step uint64) error {
 	}
 	op := c.op
 	c.op = nil
-	op.Outcome, op.Return, op.Ended = outcome, step, e.at.clock()
+	op.Outcome, op.Return, op.Ended = outcome, step, e.at.clockTime()
 	r.moveTo(position{step: step, reading: true})
 	r.noteFinal(e, op)
-	end := r.convert.output
+	end := r.convert.parseOutput
 	if outcome != sim.OK {
 		c, ok := r.convert.(partial)
 		if !ok {
 			return nil
 		}
-		end = c.partial
+		end = c.parsePartial
 	}
 	output, err := end(e, op)
 	if err != nil {

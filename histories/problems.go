@@ -35,13 +35,13 @@ func conversionProblem(e *entry, err error) error {
 	case errors.As(err, &named):
 		return problemf(e.line, "%v", err)
 	case e.value.kind() == missing:
-		return problemf(e.line, "%s", e.lacks("value", "the argument or result"))
+		return problemf(e.line, "%s", e.describeMissing("value", "the argument or result"))
 	}
 	return problemf(e.line, `in the field "value": %v`, err)
 }
 
-// lacks says that an entry has no field of this name and meaning, and which fields it has instead.
-func (e *entry) lacks(field, meaning string) string {
+// describeMissing says that an entry has no field of this name and meaning, and which fields it has instead.
+func (e *entry) describeMissing(field, meaning string) string {
 	sentence := fmt.Sprintf("the field %q (%s) is missing", field, meaning)
 	if there := fieldNames(e.all, true); there != "" {
 		sentence += "; the entry has " + there
@@ -92,8 +92,8 @@ func inField(name string) string {
 // sample is an invocation that a model accepts, with its value in EDN and in JSON.
 type sample struct{ f, edn, json string }
 
-// in returns the sample as a file of a format has it.
-func (s sample) in(format Format) string {
+// formatAs returns the sample as a file of a format has it.
+func (s sample) formatAs(format Format) string {
 	switch format {
 	case JSON:
 		return fmt.Sprintf(`{"type": "invoke", "process": 0, "f": %q, "value": %s}`, s.f, s.json)
@@ -111,5 +111,5 @@ func withSample(err error, m *Model, format Format) error {
 	if !errors.As(err, &p) {
 		return err
 	}
-	return fmt.Errorf("%w; an entry for this model looks like %s", err, m.sample.in(format))
+	return fmt.Errorf("%w; an entry for this model looks like %s", err, m.sample.formatAs(format))
 }

@@ -38,7 +38,7 @@ func repeatedQueue(fifo bool, budget int, ops []*sim.Op) checkers.Result {
 			return s, true
 		},
 	}
-	return checkers.Linearizable(m, oneByOne(ops))
+	return checkers.Linearizable(m, splitDequeues(ops))
 }
 
 // queued is what is in a queue. Dequeues of unknown outcome have taken something, and it is seen later what that can have been.
@@ -98,8 +98,8 @@ type (
 
 func (foundEmpty) String() string { return "empty" }
 
-// oneByOne has a Dequeue of many elements as many, all under way at the same time.
-func oneByOne(ops []*sim.Op) (single []*sim.Op) {
+// splitDequeues has a Dequeue of many elements as many, all under way at the same time.
+func splitDequeues(ops []*sim.Op) (single []*sim.Op) {
 	for _, op := range ops {
 		out, ok := op.Output.(checkers.Dequeued)
 		if !ok {

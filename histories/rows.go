@@ -37,7 +37,7 @@ func (l *lines) next() ([]byte, error) {
 		l.long = append(l.long[:0], row...)
 		for err == bufio.ErrBufferFull {
 			if len(l.long) > longest {
-				return nil, problemf(l.n, "the line is longer than %d MiB, the most that one may have", longest>>20)
+				return nil, problemf(l.n, "the line is longer than %d MiB, which is the limit", longest>>20)
 			}
 			row, err = l.in.ReadSlice('\n')
 			l.long = append(l.long, row...)
@@ -67,7 +67,7 @@ func (s *rowSource) next(e *entry) error {
 			s.run++
 		}
 		e.line, e.part = s.lines.n, s.run
-		if ok, err := s.row(row, e); ok || err != nil {
+		if ok, err := s.parseRow(row, e); ok || err != nil {
 			return err
 		}
 		if !s.log && s.began && heading.Match(row) {
@@ -83,20 +83,20 @@ var heading = regexp.MustCompile(`(?i)^\W*(==> .* <==|(second |next )?run\b.{0,2
 var runBegins = []byte("Running test:")
 
 func (s *rowSource) read(row []byte, e *entry) error {
-	_, err := s.row(row, e)
+	_, err := s.parseRow(row, e)
 	return err
 }
 
-// row reads one line; it is false if that tells of no operation.
-func (s *rowSource) row(row []byte, e *entry) (bool, error) {
-	rest, log := logged(row)
+// parseRow reads one line; it is false if that tells of no operation.
+func (s *rowSource) parseRow(row []byte, e *entry) (bool, error) {
+	rest, log := cutLogPrefix(row)
 	if !log {
-		rest = uncelled(bytes.TrimPrefix(row, []byte("\uFEFF"))) // of a file that was put behind another one
+		rest = stripCells(bytes.TrimPrefix(row, []byte("\uFEFF"))) // of a file that was put behind another one
 	}
 	if s.began && log != s.log {
 		return false, nil // such as the whole history once more, at the end of a log
 	}
-	ok, err := s.edn.operation(rest, e)
+	ok, err := s.edn.parseOperation(rest, e)
 	if cells := bytes.Split(rest, []byte{'\t'}); !ok && err == nil && !log && len(cells) > 3 && bytes.HasPrefix(cells[2], []byte{':'}) {
 		err = problemf(e.line, "an operation is %q; it should be: process, :type, :f and value, of which the type is invoke, ok, fail or info", bytes.TrimSpace(rest))
 	}
@@ -104,14 +104,14 @@ func (s *rowSource) row(row []byte, e *entry) (bool, error) {
 		s.began, s.log = true, log
 		e.text = row
 		if log {
-			e.time = s.edn.tree.text(stamp(row))
+			e.time = s.edn.tree.text(parseTimestamp(row))
 		}
 	}
 	return ok, err
 }
 
-// uncelled is a row without what a spreadsheet puts around and between its cells.
-func uncelled(row []byte) []byte {
+// stripCells is a row without what a spreadsheet puts around and between its cells.
+func stripCells(row []byte) []byte {
 	for _, separator := range "\t;" {
 		_, second, ok := bytes.Cut(row, []byte(string(separator)))
 		quoted := bytes.HasPrefix(second, []byte(`":`))
@@ -125,8 +125,8 @@ func uncelled(row []byte) []byte {
 	return row
 }
 
-// operation reads process, type, f, value and error. It is false if they are something else.
-func (p *ednParser) operation(row []byte, e *entry) (bool, error) {
+// parseOperation reads process, type, f, value and error. It is false if they are something else.
+func (p *ednParser) parseOperation(row []byte, e *entry) (bool, error) {
 	p.begin(row)
 	var values [4]value
 	for i := range values {
@@ -174,8 +174,8 @@ func (p *ednParser) operation(row []byte, e *entry) (bool, error) {
 // loggers write what clients do, before Jepsen 0.3.12 and since.
 var loggers = [][]byte{[]byte("jepsen.util"), []byte("jepsen.print")}
 
-// logged is what stands behind the name of a logger, and whether there is one.
-func logged(row []byte) ([]byte, bool) {
+// cutLogPrefix is what stands behind the name of a logger, and whether there is one.
+func cutLogPrefix(row []byte) ([]byte, bool) {
 	for _, l := range loggers {
 		_, rest, ok := bytes.Cut(row, l)
 		rest = bytes.TrimPrefix(rest, []byte{']'})
@@ -190,8 +190,8 @@ func logged(row []byte) ([]byte, bool) {
 	return nil, false
 }
 
-// stamp is the time that a line of a log begins with, or has near its beginning: 2024-05-27 12:23:20,123.
-func stamp(row []byte) []byte {
+// parseTimestamp is the time that a line of a log begins with, or has near its beginning: 2024-05-27 12:23:20,123.
+func parseTimestamp(row []byte) []byte {
 	const form = "0000-00-00 00:00:00"
 	for from := range row[:max(0, min(len(row)-len(form), 40))] {
 		if row[from] < '0' || row[from] > '9' {

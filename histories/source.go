@@ -22,7 +22,7 @@ func open(r io.Reader, o Options) (source, Format, error) {
 	if o.Progress != nil {
 		r = &counted{in: r, tell: o.Progress}
 	}
-	b, err := decompressed(r)
+	b, err := decompress(r)
 	if err != nil {
 		return nil, "", err
 	}
@@ -47,7 +47,7 @@ func open(r io.Reader, o Options) (source, Format, error) {
 	case CSV:
 		return &tableSource{lines: lines{in: b}, edn: ednParser{tree: t}, json: jsonParser{tree: t}}, format, nil
 	}
-	return nil, "", fmt.Errorf("unknown format %q: there are %v", format, Formats())
+	return nil, "", fmt.Errorf("unknown format %q; choose one of %v", format, Formats())
 }
 
 // enough is how much of a file tells its form.
@@ -69,11 +69,11 @@ func detect(b *bufio.Reader) (Format, error) {
 		return "", problemf(0, "it is empty; a history has at least one entry")
 	}
 	first, _, _ := bytes.Cut(rest, []byte{'\n'})
-	if _, ok := logged(first); ok {
+	if _, ok := cutLogPrefix(first); ok {
 		return Register, nil
 	}
 	if bytes.HasPrefix(bytes.TrimLeft(rest, "[{"+blanks), []byte("'")) {
-		return JSON, problemf(1, "its texts are in single quotes, as Python prints them; json.dumps writes JSON")
+		return JSON, problemf(1, "its strings are in single quotes, as Python prints them; json.dumps writes JSON")
 	}
 	if format := formOf(rest); format != "" {
 		return format, nil
@@ -83,7 +83,7 @@ func detect(b *bufio.Reader) (Format, error) {
 	}
 	rows := rowSource{edn: ednParser{tree: new(tree)}}
 	for line := range bytes.Lines(rest) {
-		if ok, err := rows.row(line, new(entry)); ok || err != nil {
+		if ok, err := rows.parseRow(line, new(entry)); ok || err != nil {
 			return Register, nil
 		}
 	}
@@ -184,7 +184,7 @@ func (s *formSource) read(form []byte, e *entry) (err error) {
 		s.edn.begin(form)
 		v.tree = s.edn.tree
 		if v.at, err = s.edn.value(0); err == nil && s.edn.at < len(s.edn.data) {
-			err = errors.New("something follows the entry's last bracket")
+			err = errors.New("something follows the entry's closing bracket")
 		}
 		if err != nil {
 			return problemf(e.line+linesIn(form, s.edn.at), "not EDN: %s%v", inField(s.edn.field), err)
@@ -210,7 +210,7 @@ func (s *formSource) message(v value, e *entry) error {
 	if s.rows.tree == nil {
 		s.rows.tree = new(tree)
 	}
-	if ok, err := s.rows.operation(v.node().text, e); !ok {
+	if ok, err := s.rows.parseOperation(v.node().text, e); !ok {
 		e.process, e.kind = value{}, ""
 		return err
 	}

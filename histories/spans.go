@@ -22,20 +22,20 @@ const (
 	ending
 )
 
-// halves are what a span is taken for. One without a time for its end has none.
-func halves(e *entry, k kept, n int) ([]kept, error) {
+// splitSpan are what a span is taken for. One without a time for its end has none.
+func splitSpan(e *entry, k kept, n int) ([]kept, error) {
 	first, last := k, k
 	first.half, last.half = beginning, ending
 	first.begins, last.begins = true, false
 	first.span, last.span = n, n
 	var ok bool
-	if first.at, ok = momentOf(e.began); !ok {
+	if first.at, ok = parseMoment(e.began); !ok {
 		return nil, problemf(e.line, "the operation begins at %s; it should be a time", e.began)
 	}
 	if e.ended.isNull() {
 		return []kept{first}, nil
 	}
-	if last.at, ok = momentOf(e.ended); !ok {
+	if last.at, ok = parseMoment(e.ended); !ok {
 		return nil, problemf(e.line, "the operation ends at %s; it should be a time", e.ended)
 	}
 	if last.at.before(first.at) {
@@ -44,10 +44,10 @@ func halves(e *entry, k kept, n int) ([]kept, error) {
 	return []kept{first, last}, nil
 }
 
-// bySpans puts halves in order. At the same time, what begins comes first, so that nothing is said to be over before it.
-func bySpans(all []kept) []kept {
+// sortSpans puts halves in order. At the same time, what begins comes first, so that nothing is said to be over before it.
+func sortSpans(all []kept) []kept {
 	slices.SortStableFunc(all, func(a, b kept) int {
-		return cmp.Or(compare(a.at, b.at), cmp.Compare(a.half, b.half))
+		return cmp.Or(compareEntries(a.at, b.at), cmp.Compare(a.half, b.half))
 	})
 	open := make(map[who]bool)
 	for i := range all {
@@ -60,7 +60,7 @@ func bySpans(all []kept) []kept {
 		}
 		open[k.who] = k.begins
 	}
-	return number(all)
+	return numberEntries(all)
 }
 
 // cut makes an entry what it is half of.

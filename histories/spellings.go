@@ -40,7 +40,7 @@ func typeOf(v value) scalarType {
 	case boolean:
 		return booleanType
 	case other: // also a bare word that begins with a digit, such as a UUID in a table
-		if _, _, _, ok := decimal(v.node().text); ok {
+		if _, _, _, ok := splitDecimal(v.node().text); ok {
 			return numberType
 		}
 	}
@@ -140,12 +140,12 @@ type amounts struct {
 	spelling         string  // of that string
 }
 
-func (a *amounts) written(v value) (int64, bool) {
+func (a *amounts) noteWritten(v value) (int64, bool) {
 	a.numbers, a.strings = a.numbers || v.kind() == integer, a.strings || v.kind() == text
 	return v.wholeNumber()
 }
 
-func (a *amounts) read(v value, op *sim.Op) (int64, bool) {
+func (a *amounts) noteRead(v value, op *sim.Op) (int64, bool) {
 	n, ok := v.wholeNumber()
 	if ok && v.kind() == text && a.quoted == nil {
 		a.quoted, a.spelling = op, string(v.node().text)

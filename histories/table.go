@@ -20,10 +20,10 @@ type tableSource struct {
 func (s *tableSource) next(e *entry) error {
 	for {
 		line := s.lines.n + 1
-		row, err := s.row()
+		row, err := s.readRow()
 		switch {
 		case err == io.EOF && s.columns == nil:
-			return problemf(1, "no row names the fields; the first one of a table should: type,process,f,value")
+			return problemf(1, "the header row is missing; a table should begin with one such as type,process,f,value")
 		case err != nil:
 			return err
 		case len(bytes.Trim(row, " \t\r\n,;`")) == 0:
@@ -36,8 +36,8 @@ func (s *tableSource) next(e *entry) error {
 	}
 }
 
-// row is one line, or more if a cell in quotes goes on in the next one.
-func (s *tableSource) row() ([]byte, error) {
+// readRow is one line, or more if a cell in quotes goes on in the next one.
+func (s *tableSource) readRow() ([]byte, error) {
 	row, err := s.lines.next()
 	if err != nil || bytes.Count(row, quoteMark)%2 == 0 {
 		return row, err
@@ -59,7 +59,7 @@ func (s *tableSource) read(row []byte, e *entry) error {
 	e.text = row
 	cells, err := cellsOf(row, s.separator)
 	if err != nil || len(cells) > len(s.columns) {
-		return problemf(e.line, "a row has %d cells, and there are %d columns; a cell that has a %q should stand in quotes", len(cells), len(s.columns), s.separator)
+		return problemf(e.line, "a row has %d cells, and there are %d columns; a cell that has a %q should be quoted", len(cells), len(s.columns), s.separator)
 	}
 	t := s.edn.tree
 	t.reset()
@@ -67,14 +67,14 @@ func (s *tableSource) read(row []byte, e *entry) error {
 	for i, cell := range cells {
 		if cell = strings.TrimSpace(cell); cell != "" {
 			last = t.hang(fields, last, t.add(node{kind: word, text: []byte(s.columns[i])}))
-			last = t.hang(fields, last, s.cell([]byte(cell)))
+			last = t.hang(fields, last, s.parseCell([]byte(cell)))
 		}
 	}
 	return e.fill(value{t, fields})
 }
 
-// cell reads a value of EDN or JSON, or as Python writes it; all else is a text.
-func (s *tableSource) cell(b []byte) int32 {
+// parseCell reads a value of EDN or JSON, or as Python writes it; all else is a text.
+func (s *tableSource) parseCell(b []byte) int32 {
 	t := s.edn.tree
 	switch string(bytes.ToLower(b)) {
 	case "null", "none":

@@ -33,13 +33,13 @@ func newTransactions(o *Options, judges registerJudge) *transactions {
 
 const lookOfRegisterMop = "[w key value] or [r key value]"
 
-func (c *transactions) input(e *entry) (any, error) {
+func (c *transactions) parseInput(e *entry) (any, error) {
 	if e.value.kind() != list {
 		return nil, fmt.Errorf("a transaction is %s; it should be a list of %s", e.value, lookOfRegisterMop)
 	}
 	txn := checkers.Txn{}
 	for v := range e.value.items() {
-		m, err := c.mop(v, "w", lookOfRegisterMop)
+		m, err := c.parseMop(v, "w", lookOfRegisterMop)
 		switch {
 		case err != nil:
 			return nil, err
@@ -47,12 +47,12 @@ func (c *transactions) input(e *entry) (any, error) {
 			txn = append(txn, checkers.RegisterRead{Key: m.key})
 			continue
 		}
-		text, ok := c.of(m.value)
+		text, ok := c.nameOf(m.value)
 		if !ok {
-			return nil, fmt.Errorf("%s is written to %s; it should be a number or a text", m.value, m.key)
+			return nil, fmt.Errorf("%s is written to %s; it should be a number or a string", m.value, m.key)
 		}
 		w := checkers.RegisterWrite{Key: m.key, Text: text}
-		if err := c.once(e, w); err != nil {
+		if err := c.rejectRewrite(e, w); err != nil {
 			return nil, err
 		}
 		txn = append(txn, w)
@@ -63,38 +63,38 @@ func (c *transactions) input(e *entry) (any, error) {
 	return txn, nil
 }
 
-// once refuses what is written again, where values tell who wrote them.
-func (c *transactions) once(e *entry, o checkers.RegisterWrite) error {
+// rejectRewrite refuses what is written again, where values tell who wrote them.
+func (c *transactions) rejectRewrite(e *entry, o checkers.RegisterWrite) error {
 	if c.judges == many {
 		return nil
 	}
-	w := c.wrote(o)
+	w := c.writeKey(o)
 	line, again := c.written[w]
 	c.written[w] = e.line
-	c.write(w)
+	c.noteWrite(w)
 	switch {
 	case !again:
 		return nil
 	case c.judges == forks:
 		return fmt.Errorf("%s is written, as in line %d; each register should be written once", o.Key, line)
 	}
-	return fmt.Errorf("%s is written to %s, as in line %d; each value should be written to a register once, as it tells who wrote it", o.Text, o.Key, line)
+	return fmt.Errorf("%s is written to %s, as in line %d; each value should be written to a register once, since it identifies its writer", o.Text, o.Key, line)
 }
 
-func (c *transactions) output(e *entry, op *sim.Op) (any, error) {
+func (c *transactions) parseOutput(e *entry, op *sim.Op) (any, error) {
 	in, ok := op.Input.(checkers.Txn)
 	if !ok {
 		in = *op.Input.(*checkers.Txn)
 	}
 	unknown := checkers.Mop(checkers.RegisterRead{})
-	out, err := c.outcome(e, in, "w", lookOfRegisterMop, func(began checkers.Mop, m mop) (checkers.Mop, error) {
+	out, err := c.parseOutcome(e, in, "w", lookOfRegisterMop, func(began checkers.Mop, m mop) (checkers.Mop, error) {
 		switch began := began.(type) {
 		case checkers.RegisterWrite:
-			if text, ok := c.of(m.value); !m.read && m.key == began.Key && ok && text == began.Text {
+			if text, ok := c.nameOf(m.value); !m.read && m.key == began.Key && ok && text == began.Text {
 				return began, nil
 			}
 		case checkers.RegisterRead:
-			text, ok := c.of(m.value)
+			text, ok := c.nameOf(m.value)
 			switch {
 			case !m.read || m.key != began.Key || !ok && !m.value.isNull():
 				return nil, nil
@@ -122,12 +122,12 @@ func (c *transactions) output(e *entry, op *sim.Op) (any, error) {
 	return slices.DeleteFunc(done, func(m checkers.Mop) bool { return m == unknown }), nil
 }
 
-// partial has nothing to read, but what failed may be tried again.
-func (c *transactions) partial(_ *entry, op *sim.Op) (any, error) {
+// parsePartial has nothing to read, but what failed may be tried again.
+func (c *transactions) parsePartial(_ *entry, op *sim.Op) (any, error) {
 	if txn, ok := op.Input.(checkers.Txn); ok && op.Outcome == sim.Fail {
-		c.fail(op, c.written, func(yield func(element) bool) {
+		c.noteFailure(op, c.written, func(yield func(element) bool) {
 			for _, m := range txn {
-				if w, ok := m.(checkers.RegisterWrite); ok && !yield(c.wrote(w)) {
+				if w, ok := m.(checkers.RegisterWrite); ok && !yield(c.writeKey(w)) {
 					return
 				}
 			}
@@ -136,56 +136,56 @@ func (c *transactions) partial(_ *entry, op *sim.Op) (any, error) {
 	return nil, nil
 }
 
-// wrote is what tells a write from others.
-func (c *transactions) wrote(w checkers.RegisterWrite) element {
+// writeKey is what tells a write from others.
+func (c *transactions) writeKey(w checkers.RegisterWrite) element {
 	if c.judges == forks {
 		return element{key: w.Key}
 	}
 	return element{key: w.Key, text: w.Text}
 }
 
-func (c *transactions) linear() (checkers.Model, bool) {
-	return c.model(c.options.Initial), c.judges == many
+func (c *transactions) linearModel() (checkers.Model, bool) {
+	return c.registerModel(c.options.Initial), c.judges == many
 }
 
-// model is of many registers that hold a text at first; "" is nothing.
-func (c *transactions) model(initial string) checkers.Model {
+// registerModel is of many registers that hold a text at first; "" is nothing.
+func (c *transactions) registerModel(initial string) checkers.Model {
 	m := checkers.MultiRegisterModel(checkers.Value{Text: initial, Found: initial != ""})
 	m.Budget = budgetOf(c.options.Budget)
 	return m
 }
 
-func (c *transactions) judge(ops []*sim.Op) checkers.Result {
-	ops = c.last(ops)
-	r := c.judgeFrom(c.options.Initial, ops)
+func (c *transactions) checkHistory(ops []*sim.Op) checkers.Result {
+	ops = c.lastAttempts(ops)
+	r := c.checkFromInitial(c.options.Initial, ops)
 	if r.Verdict == checkers.Invalid && c.options.Initial == "" && c.judges != forks {
-		if text := c.early(ops); text != "" && c.judgeFrom(text, ops).Verdict == checkers.Valid {
+		if text := c.findEarlyRead(ops); text != "" && c.checkFromInitial(text, ops).Verdict == checkers.Valid {
 			r.Detail += "\n" + fmt.Sprintf(initialHelps, text)
 		}
 	}
 	return r
 }
 
-// judgeFrom judges registers that hold a text at first.
-func (c *transactions) judgeFrom(initial string, ops []*sim.Op) checkers.Result {
+// checkFromInitial judges registers that hold a text at first.
+func (c *transactions) checkFromInitial(initial string, ops []*sim.Op) checkers.Result {
 	switch c.judges {
 	case many:
-		return checkers.Linearizable(c.model(initial), ops)
+		return checkers.Linearizable(c.registerModel(initial), ops)
 	case forks:
 		return c.checkFinalReads(checkers.LongFork(ops), ops)
 	}
 	if initial != "" {
-		ops = emptied(ops, initial)
+		ops = blankInitialReads(ops, initial)
 	}
-	return c.checkFinalReads(isolation(checkers.RegisterTransactions(checkers.TxnOptions{Level: c.options.Level}, ops)), ops)
+	return c.checkFinalReads(isolationResult(checkers.RegisterTransactions(checkers.TxnOptions{Level: c.options.Level}, ops)), ops)
 }
 
-func (c *transactions) gap(ops []*sim.Op) gap {
-	return evidence{write: "write", read: "read", anyOrder: true}.gap(ops)
+func (c *transactions) findGap(ops []*sim.Op) gap {
+	return evidence{write: "write", read: "read", anyOrder: true}.findGap(ops)
 }
 
-// emptied has reads that found nothing where they found this text.
-func emptied(ops []*sim.Op, text string) []*sim.Op {
+// blankInitialReads has reads that found nothing where they found this text.
+func blankInitialReads(ops []*sim.Op, text string) []*sim.Op {
 	changed := slices.Clone(ops)
 	for i, op := range ops {
 		txn, ok := op.Output.(checkers.Txn)
@@ -204,9 +204,9 @@ func emptied(ops []*sim.Op, text string) []*sim.Op {
 	return changed
 }
 
-// early is a text that was read, and that no transaction had written that began by then; "" if there is none. Where each value is
+// findEarlyRead is a text that was read, and that no transaction had written that began by then; "" if there is none. Where each value is
 // written once, nobody may have written it at all.
-func (c *transactions) early(ops []*sim.Op) string {
+func (c *transactions) findEarlyRead(ops []*sim.Op) string {
 	written := make(map[element]uint64) // when somebody began to write it first
 	for _, op := range ops {
 		txn, ok := op.Input.(checkers.Txn)

@@ -25,7 +25,7 @@ const (
 )
 
 func (k kind) String() string {
-	return [...]string{"missing", "nil", "a boolean", "a number", "a word", "a text", "a list", "a set", "a map",
+	return [...]string{"missing", "nil", "a boolean", "a number", "a word", "a string", "a list", "a set", "a map",
 		"something else"}[k]
 }
 
@@ -65,7 +65,7 @@ func (t *tree) spelled(b []byte, as scalarType) value {
 	switch {
 	case v.at == 0:
 	case as == numberType:
-		v.at = t.number(b)
+		v.at = t.canonicalNumber(b)
 	case as == booleanType:
 		*v.node() = node{kind: boolean, num: int64(bytes.Count(b, []byte("true")))}
 	}

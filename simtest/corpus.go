@@ -46,7 +46,7 @@ func replay(t *testing.T, s *harness.Scenario, dir string, what choice) {
 			what := what
 			what.replay, what.shrink = file, 0
 			if one(t, s, plan, what) {
-				t.Errorf("\n--- DETERMINISM: %s  %s failed, and does not when it is run again: something outlives a run", s.Name, file)
+				t.Errorf("\n--- DETERMINISM: %s  %s failed, but passes when rerun: state leaks between runs", s.Name, file)
 			}
 		})
 	})
@@ -71,14 +71,14 @@ func plans(t *testing.T, s *harness.Scenario, dir string, do func(file string, p
 		}
 		do(file, plan)
 	}
-	t.Logf("%s: %d plans of %s", s.Name, len(files), dir)
+	t.Logf("%s: %d plans in %s", s.Name, len(files), dir)
 }
 
 // readPlan reads a plan of a scenario.
 func readPlan(file string, s *harness.Scenario) (nemesis.Plan, error) {
 	data, err := harness.ReadPlanFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%w; a path starts at the folder of the test", err)
+		err = fmt.Errorf("%w; paths are relative to the test's directory", err)
 	}
 	if err != nil {
 		return nemesis.Plan{}, err
@@ -88,7 +88,7 @@ func readPlan(file string, s *harness.Scenario) (nemesis.Plan, error) {
 		return plan, err
 	}
 	if plan.Scenario != s.Name {
-		return plan, fmt.Errorf("%s is a plan of %s, not of %s; -run can select the test that it is for", file, plan.Scenario, s.Name)
+		return plan, fmt.Errorf("%s is a plan of %s, not of %s; use -run to select its test", file, plan.Scenario, s.Name)
 	}
 	if err := s.Check(plan); err != nil {
 		return plan, fmt.Errorf("%s: %w", file, err)
@@ -134,7 +134,7 @@ func shrink(t *testing.T, s *harness.Scenario, first *harness.Result, what choic
 		t.Error(err)
 		return
 	}
-	fmt.Fprintf(&b, "  to have it run each time, first of all, ")
+	fmt.Fprintf(&b, "  to keep it as a regression test, ")
 	if isKept {
 		fmt.Fprintf(&b, "mkdir -p %s && cp %s %s", quote(filepath.Dir(to)), quote(kept), quote(to))
 	} else {

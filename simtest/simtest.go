@@ -53,9 +53,9 @@ import (
 var (
 	seedFlag   = flag.String("seedbed.seed", "", "run this `seed` only (SEEDBED_SEED)")
 	seedsFlag  = flag.String("seedbed.seeds", "", "run these `seeds`, such as 1-500,77 (SEEDBED_SEEDS)")
-	replayFlag = flag.String("seedbed.replay", "", "run the plan in this `file`, or all in this folder (SEEDBED_REPLAY)")
-	stepFlag   = flag.String("seedbed.step", "", "stop after this `step` and print what led there (SEEDBED_STEP)")
-	shrinkFlag = flag.String("seedbed.shrink", "", "shrink what fails in at most so many `runs`, 0 for not at all (SEEDBED_SHRINK)")
+	replayFlag = flag.String("seedbed.replay", "", "run the plan in this `file`, or every plan in this directory (SEEDBED_REPLAY)")
+	stepFlag   = flag.String("seedbed.step", "", "stop after this `step` and print the steps before it (SEEDBED_STEP)")
+	shrinkFlag = flag.String("seedbed.shrink", "", "shrink failures in at most this many `runs`; 0 disables shrinking (SEEDBED_SHRINK)")
 )
 
 // Seeds that Run runs when nothing else is asked for.
@@ -84,7 +84,7 @@ func Run(t *testing.T, s *harness.Scenario) {
 	t.Attr("seedbed.scenario", s.Name)
 	if what.folder() {
 		if what.step > 0 {
-			t.Fatalf("a step is of one run: give a seed or a plan with it, not the folder %s", what.replay)
+			t.Fatalf("a step applies to a single run: give it with a seed or a plan, not with the directory %s", what.replay)
 		}
 		replay(t, s, what.replay, what)
 		return
@@ -94,7 +94,7 @@ func Run(t *testing.T, s *harness.Scenario) {
 		return
 	}
 	if what.step > 0 {
-		t.Fatalf("a step is of one run: give a seed or a plan with it, not the seeds %s", what.seeds)
+		t.Fatalf("a step applies to a single run: give it with a seed or a plan, not with the seeds %s", what.seeds)
 	}
 	if _, err := os.Stat(corpus(t)); err == nil {
 		replay(t, s, corpus(t), what)
@@ -124,13 +124,13 @@ func Run(t *testing.T, s *harness.Scenario) {
 					what.shrink = 0 // they would become alike
 				}
 				if one(t, s, s.Plan(seed), what) {
-					t.Errorf("\n--- DETERMINISM: %s  seed=%d  failed in the sweep of seeds %s, and does not when run alone: something outlives a run\n  it was: %s",
+					t.Errorf("\n--- DETERMINISM: %s  seed=%d  failed in the sweep of seeds %s, but passes when run alone: state leaks between runs\n  the failure was: %s",
 						s.Name, seed, what.seeds, f.Signature)
 				}
 			})
 		}
 		if more := f.Runs - maxReported; more > 0 {
-			t.Errorf("%d more of %d seeds failed alike: %s", more, tally.Seeds, f.Signature)
+			t.Errorf("%d more of %d seeds failed the same way: %s", more, tally.Seeds, f.Signature)
 		}
 	}
 	for _, name := range tally.Missing() {
@@ -140,7 +140,7 @@ func Run(t *testing.T, s *harness.Scenario) {
 		t.Errorf("in %d seeds, the demonstration never showed its anomaly: %s", tally.Seeds, s.Anomaly)
 	}
 	if never := tally.Uncovered(); len(never) > 0 && tally.Seeds >= harness.MinSeeds {
-		t.Logf("in %d seeds, there never came: %s", tally.Seeds, strings.Join(never, "; "))
+		t.Logf("in %d seeds, these coverage points were not reached: %s", tally.Seeds, strings.Join(never, "; "))
 	}
 	t.Logf("%s: %d seeds, %d steps; %d operations, %d crashes, %d leader changes", s.Name, tally.Seeds, tally.Steps,
 		tally.Total("operations"), tally.Total("crashes"), tally.Total("leader changes"))
@@ -200,10 +200,10 @@ func keep(t *testing.T, s *harness.Scenario, f *harness.Failure, what choice) er
 	beside, links := report.Linear(base+".html", linear)
 	replay := choice{replay: filepath.Join(dir, base+".plan.json")}
 	page, err := report.File(f.Trace, []report.Command{
-		{For: "repeat it, with this build", Line: what.again(t, f)},
-		{For: "repeat it, with any build", Line: replay.again(t, f)},
-		{For: "make it small", Line: fmt.Sprintf("SEEDBED_SHRINK=%d %s", harness.DefaultShrinkRuns, what.line(t, f.First.Seed, 0))},
-		{For: "open it", Line: "go run github.com/seedbed-sim/seedbed/cmd/seedbed view " + quote(filepath.Join(dir, base+".trace"))},
+		{For: "reproduce with this build", Line: what.again(t, f)},
+		{For: "reproduce with any build", Line: replay.again(t, f)},
+		{For: "shrink", Line: fmt.Sprintf("SEEDBED_SHRINK=%d %s", harness.DefaultShrinkRuns, what.line(t, f.First.Seed, 0))},
+		{For: "view the trace", Line: "go run github.com/seedbed-sim/seedbed/cmd/seedbed view " + quote(filepath.Join(dir, base+".trace"))},
 	}, links...)
 	if err != nil {
 		return err
@@ -274,7 +274,7 @@ func (s setting) either() (text, source string) {
 func chosen() (c choice, err error) {
 	if text, source := stepSetting.either(); text != "" {
 		if c.step, err = strconv.ParseUint(text, 10, 64); err != nil || c.step == 0 {
-			return c, fmt.Errorf("%s=%q: want a step number from 1 on", source, text)
+			return c, fmt.Errorf("%s=%q: want a positive step number", source, text)
 		}
 	}
 	c.shrink = defaultShrink

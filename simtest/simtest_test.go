@@ -116,7 +116,7 @@ func (o *outside) repeat(t *testing.T) {
 	require.NotNil(t, first, out)
 	require.Regexp(t, `step=\d+ at=[0-9.]+s  always "there is one leader": n\d and n\d$`, first[0])
 	require.Contains(t, out, "--- FAIL: TestWrong/seed="+first[1]+" ")
-	require.Regexp(t, `more of 40 seeds failed alike: always "there is one leader"`, out)
+	require.Regexp(t, `more of 40 seeds failed the same way: always "there is one leader"`, out)
 	line := again.FindStringSubmatch(out)
 	require.NotNil(t, line, out)
 	require.Regexp(t, `^SEEDBED_SEED=`+first[1]+` SEEDBED_STEP=\d+ go test example\.com/module -run '\^TestWrong\$' -v$`, line[1])
@@ -224,15 +224,15 @@ func (o *outside) refused(t *testing.T) {
 		{"-seedbed.seed=1-2", `-seedbed.seed="1-2": want one seed, a number from 1 to 2^64-1`},
 		{"SEEDBED_SEEDS=1-", `SEEDBED_SEEDS: seeds "1-": "1-" is an open range; write both ends, such as 1-500`},
 		{"-seedbed.seeds=5-1", `-seedbed.seeds: seeds "5-1": "5-1" runs backwards; write 1-5`},
-		{"SEEDBED_STEP=0", `SEEDBED_STEP="0": want a step number from 1 on`},
-		{"-seedbed.step=ten", `-seedbed.step="ten": want a step number from 1 on`},
+		{"SEEDBED_STEP=0", `SEEDBED_STEP="0": want a positive step number`},
+		{"-seedbed.step=ten", `-seedbed.step="ten": want a positive step number`},
 		{"SEEDBED_SHRINK=all", `SEEDBED_SHRINK="all": want a number of runs, or 0`},
 		{"-seedbed.shrink=-1", `-seedbed.shrink="-1": want a number of runs, or 0`},
 		{"SEEDBED_REPLAY=kept", `kept: there is no plan, which is a file *.json, in this folder`},
-		{"SEEDBED_STEP=10", `a step is of one run: give a seed or a plan with it, not the seeds 1-200`},
-		{"SEEDBED_REPLAY=nowhere.json", `open nowhere.json: no such file or directory; a path starts at the folder of the test`},
+		{"SEEDBED_STEP=10", `a step applies to a single run: give it with a seed or a plan, not with the seeds 1-200`},
+		{"SEEDBED_REPLAY=nowhere.json", `open nowhere.json: no such file or directory; paths are relative to the test's directory`},
 		{"-seedbed.replay=broken.json", `broken.json: line 1: it ends too early`},
-		{"SEEDBED_REPLAY=" + o.plan, o.plan + ` is a plan of toy/wrong, not of toy/good; -run can select the test that it is for`},
+		{"SEEDBED_REPLAY=" + o.plan, o.plan + ` is a plan of toy/wrong, not of toy/good; use -run to select its test`},
 	} {
 		out, ok := o.test(t, "TestGood", c.setting)
 		require.False(t, ok, "%s: %s", c.setting, out)
@@ -259,7 +259,7 @@ func (o *outside) sweeps(t *testing.T) {
 }
 
 // plan finds the plan that a failing test offers for its corpus, and the path that it is to have.
-var offered = regexp.MustCompile(`(?s)  to have it run each time, first of all, write this to (\S+) \(-artifacts keeps it as a file\):\n(.*?\n\s*\})\n`)
+var offered = regexp.MustCompile(`(?s)  to keep it as a regression test, write this to (\S+) \(-artifacts keeps it as a file\):\n(.*?\n\s*\})\n`)
 
 // shrinking is what a failure comes with.
 func (o *outside) shrinking(t *testing.T) {
@@ -308,18 +308,18 @@ func (o *outside) shrinking(t *testing.T) {
 	for _, c := range commands {
 		lines[c.For] = c.Line
 	}
-	for _, task := range []string{"repeat it, with this build", "repeat it, with any build", "make it small"} {
+	for _, task := range []string{"reproduce with this build", "reproduce with any build", "shrink"} {
 		require.Regexp(t, `^SEEDBED_.* go test `, lines[task], task)
 	}
-	opened := regexp.MustCompile(`^go run github.com/seedbed-sim/seedbed/cmd/seedbed view '(.*)'$`).FindStringSubmatch(lines["open it"])
-	require.NotNil(t, opened, lines["open it"])
+	opened := regexp.MustCompile(`^go run github.com/seedbed-sim/seedbed/cmd/seedbed view '(.*)'$`).FindStringSubmatch(lines["view the trace"])
+	require.NotNil(t, opened, lines["view the trace"])
 	require.Equal(t, find(t, kept, "toy-late-3.trace"), strings.ReplaceAll(opened[1], `'\''`, "'"))
 	for name, want := range map[string]string{"toy-late-3.html": `"file":"toy-late-3.linear.html"`, "toy-late-3.linear.html": `always \"few steps\"`} {
 		page, err := os.ReadFile(find(t, kept, name))
 		require.NoError(t, err)
 		require.Contains(t, string(page), want)
 	}
-	command := regexp.MustCompile(`(?m)  to have it run each time, first of all, (mkdir .*)$`).FindStringSubmatch(out)
+	command := regexp.MustCompile(`(?m)  to keep it as a regression test, (mkdir .*)$`).FindStringSubmatch(out)
 	require.NotNil(t, command, out)
 	_, ok = o.command(t, nil, "sh", "-c", command[1])
 	require.True(t, ok)
@@ -357,13 +357,13 @@ func (o *outside) corpus(t *testing.T) {
 	out, ok = o.test(t, "TestWrong", "SEEDBED_REPLAY=testdata/seedbed/TestWrong")
 	require.False(t, ok, out)
 	require.Contains(t, out, "--- FAIL: TestWrong/plan=a.json ")
-	require.Contains(t, out, "1 plans of testdata/seedbed/TestWrong")
+	require.Contains(t, out, "1 plans in testdata/seedbed/TestWrong")
 
 	// One that does not fail any more is not worth a word, unless it is of another build.
 	out, ok = o.test(t, "TestGood", "SEEDBED_SEEDS=1-4")
 	require.True(t, ok, out)
 	require.NotContains(t, out, "--- PASS: TestGood/")
-	require.Contains(t, out, "toy/good: 2 plans of testdata/seedbed/TestGood")
+	require.Contains(t, out, "toy/good: 2 plans in testdata/seedbed/TestGood")
 	require.Equal(t, 1, strings.Count(out, "made by another build"), out)
 	require.Regexp(t, `warning: testdata/seedbed/TestGood/b.json: made by another build, example.com/other; `, out)
 	out, ok = o.test(t, "TestGood", "SEEDBED_SEED=4")
@@ -404,8 +404,8 @@ func (o *outside) fuzzing(t *testing.T) {
 func (o *outside) determinism(t *testing.T) {
 	out, ok := o.test(t, "TestLeaky", "SEEDBED_SEEDS=1-3")
 	require.False(t, ok, out)
-	require.Contains(t, out, "--- DETERMINISM: toy/leaky  seed=2  failed in the sweep of seeds 1-3, and does not when run alone: something outlives a run\n")
-	require.Contains(t, out, `it was: always "all is well"`)
+	require.Contains(t, out, "--- DETERMINISM: toy/leaky  seed=2  failed in the sweep of seeds 1-3, but passes when run alone: state leaks between runs\n")
+	require.Contains(t, out, `the failure was: always "all is well"`)
 
 	out, ok = o.test(t, "TestUnsteady", "SEEDBED_SEED=2", "SEEDBED_STEP=30")
 	require.False(t, ok, out)
@@ -426,7 +426,7 @@ func (o *outside) determinism(t *testing.T) {
 	for _, setting := range []string{"SEEDBED_REPLAY=" + folder, "SEEDBED_SEEDS=1-2"} {
 		out, ok = o.test(t, "TestMessages", setting)
 		require.True(t, ok, out)
-		require.Contains(t, out, "toy/good: 1 plans of ")
+		require.Contains(t, out, "toy/good: 1 plans in ")
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "b.json"), []byte("{"), 0o666))
 	out, ok = o.test(t, "TestMessages", "SEEDBED_SEEDS=1-2")

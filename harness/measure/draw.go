@@ -32,7 +32,7 @@ type curve struct {
 // Draw draws a result's plot as svg or png.
 func (r *Result) Draw(w io.Writer, format string) error {
 	d := r.Design
-	curves := r.curves()
+	curves := r.collectCurves()
 	if len(curves) == 0 {
 		return errors.New("the study has no curves to draw")
 	}
@@ -48,7 +48,7 @@ func (r *Result) Draw(w io.Writer, format string) error {
 	}
 	least, most := math.Inf(1), math.Inf(-1)
 	for i, c := range curves {
-		if err := c.add(p, i, d.Plot); err != nil {
+		if err := c.addToPlot(p, i, d.Plot); err != nil {
 			return err
 		}
 		least, most = min(least, slices.Min(c.x)), max(most, slices.Max(c.x))
@@ -68,8 +68,8 @@ func (r *Result) Draw(w io.Writer, format string) error {
 	return err
 }
 
-// curves are those of the traces, or one for each series of cases.
-func (r *Result) curves() (list []curve) {
+// collectCurves are those of the traces, or one for each series of cases.
+func (r *Result) collectCurves() (list []curve) {
 	for i, c := range r.Design.Cases {
 		if times := r.Design.Plot.Times; times != nil {
 			list = append(list, curve{c.Series, times, r.Rows[i].Trace})
@@ -89,8 +89,8 @@ func (r *Result) curves() (list []curve) {
 	return list
 }
 
-// add draws a curve and its intervals. What a logarithmic axis cannot show is left out.
-func (c curve) add(p *plot.Plot, i int, of Plot) error {
+// addToPlot draws a curve and its intervals. What a logarithmic axis cannot show is left out.
+func (c curve) addToPlot(p *plot.Plot, i int, of Plot) error {
 	var points plotter.XYs
 	var bars struct {
 		plotter.XYs

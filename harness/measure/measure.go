@@ -145,25 +145,25 @@ func (d *Design) Run(ctx context.Context, first, seeds uint64, workers int, done
 		return nil, fmt.Errorf("%s, seed %d: %w", strings.Join(d.Cases[i%len(d.Cases)].Words, " "), first+uint64(i/len(d.Cases)), failures[i])
 	}
 	if ctx.Err() != nil {
-		return nil, errors.New("interrupted: nothing is known of so few runs")
+		return nil, errors.New("interrupted: too few runs for an estimate")
 	}
 	r := &Result{Design: d, Seeds: seeds}
 	for c := range d.Cases {
 		var row Row
 		at := func(seed uint64) *Sample { return &samples[int(seed)*len(d.Cases)+c] }
 		for k := range d.Columns {
-			row.Values = append(row.Values, estimate(seeds, func(seed uint64) float64 { return at(seed).Values[k] }))
+			row.Values = append(row.Values, estimateMean(seeds, func(seed uint64) float64 { return at(seed).Values[k] }))
 		}
 		for k := range d.Plot.Times {
-			row.Trace = append(row.Trace, estimate(seeds, func(seed uint64) float64 { return at(seed).Trace[k] }))
+			row.Trace = append(row.Trace, estimateMean(seeds, func(seed uint64) float64 { return at(seed).Trace[k] }))
 		}
 		r.Rows = append(r.Rows, row)
 	}
 	return r, nil
 }
 
-// estimate is that of the values that are not NaN, in the order of their seeds.
-func estimate(seeds uint64, value func(seed uint64) float64) Estimate {
+// estimateMean is that of the values that are not NaN, in the order of their seeds.
+func estimateMean(seeds uint64, value func(seed uint64) float64) Estimate {
 	var sum, squares float64
 	n := 0
 	for seed := range seeds {
@@ -197,5 +197,5 @@ func Find(list []*Study, name string) (*Study, error) {
 		}
 		names = append(names, s.Name)
 	}
-	return nil, fmt.Errorf("unknown study %q: there are %s", name, strings.Join(names, ", "))
+	return nil, fmt.Errorf("unknown study %q; choose one of %s", name, strings.Join(names, ", "))
 }

@@ -127,5 +127,5 @@ func TestFind(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, list[1], s)
 	_, err = measure.Find(list, "b")
-	require.EqualError(t, err, `unknown study "b": there are a/b, c`)
+	require.EqualError(t, err, `unknown study "b"; choose one of a/b, c`)
 }

@@ -95,7 +95,7 @@ type Size struct {
 
 // Locate finds the module of the program in which package main of this path is, as the build information has it.
 func Locate(ctx context.Context, main string) (root, module string, err error) {
-	const advice = "mutants are built from source: run it in the module's folder"
+	const advice = "mutants are built from source: run the command in the module's directory"
 	if main == "" || main == "command-line-arguments" {
 		return "", "", errors.New("mutants are built from source: build the program from its package, not from single files")
 	}
@@ -105,14 +105,14 @@ func Locate(ctx context.Context, main string) (root, module string, err error) {
 	out, err := c.Output()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
-		return "", "", errors.New("mutants are built from source, and there is no go command here")
+		return "", "", errors.New("mutants are built from source, and the go command is not installed")
 	case err != nil:
 		why, _, _ := strings.Cut(strings.TrimSpace(complaint.String()), "\n")
 		return "", "", fmt.Errorf("%s (%s)", advice, cmp.Or(why, err.Error()))
 	}
 	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 	if len(lines) != 3 || lines[0] != "true" {
-		return "", "", fmt.Errorf("%s (the source of %s is not in the module at hand)", advice, main)
+		return "", "", fmt.Errorf("%s (the source of %s is not in the current module)", advice, main)
 	}
 	return filepath.Clean(lines[1]), lines[2], nil
 }
@@ -166,7 +166,7 @@ func (b *Bench) folder() (done func(), err error) {
 func (b *Bench) doing(o *Outcome, what string) {
 	name := o.Name
 	if o.Mutant == nil {
-		name = o.In + " as it is"
+		name = o.In + " unmodified"
 	}
 	b.Doing(b.at, b.of, name+": "+what)
 }
@@ -269,7 +269,7 @@ func (b *Bench) checkProperties(ctx context.Context, o *Outcome, program program
 	}
 	known = b.known[o.In]
 	if i := slices.IndexFunc(o.Mutant.Properties, unknown); i >= 0 {
-		return fmt.Errorf("%s: property: no run of %s registers %s; there are %s", o.Mutant.Path, o.In, o.Mutant.Properties[i], strings.Join(known, ", "))
+		return fmt.Errorf("%s: property: no run of %s registers %s; choose one of %s", o.Mutant.Path, o.In, o.Mutant.Properties[i], strings.Join(known, ", "))
 	}
 	return nil
 }
@@ -405,7 +405,7 @@ var failed = regexp.MustCompile(`(?m)^ *--- FAIL: (\S+)`)
 
 // test runs a test that must fail.
 func (b *Bench) test(ctx context.Context, o *Outcome, args []string) error {
-	overlay, err := b.overlay(o.Mutant)
+	overlay, err := b.overlayFlags(o.Mutant)
 	if err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ func (b *Bench) Each(ctx context.Context, mutants []*Mutant, do func(m *Mutant, 
 func (b *Bench) maybeBuildTogether(ctx context.Context, mutants []*Mutant) {
 	b.together = nil
 	swept := slices.DeleteFunc(slices.Clone(mutants), func(m *Mutant) bool { return m.Scenario == "" })
-	files, have := switched(swept, func(file string) (string, error) { return readSource(b.Root, file) })
+	files, have := addSwitches(swept, func(file string) (string, error) { return readSource(b.Root, file) })
 	if len(have) < 2 {
 		return
 	}
@@ -62,7 +62,7 @@ func (b *Bench) build(ctx context.Context, o *Outcome, m *Mutant) (program, erro
 	if slices.Contains(b.together, m) {
 		return program{file: filepath.Join(b.dir, "together"), on: m.Name}, nil
 	}
-	overlay, err := b.overlay(m)
+	overlay, err := b.overlayFlags(m)
 	if err != nil {
 		return program{}, err
 	}
@@ -86,8 +86,8 @@ func (b *Bench) compile(ctx context.Context, name string, overlay []string) erro
 
 var goCommand = program{file: "go"}
 
-// overlay is Overlay in the bench's folder, or nothing.
-func (b *Bench) overlay(m *Mutant) ([]string, error) {
+// overlayFlags is Overlay in the bench's folder, or nothing.
+func (b *Bench) overlayFlags(m *Mutant) ([]string, error) {
 	if m == nil {
 		return nil, nil
 	}

@@ -96,7 +96,7 @@ func Choose(mutants []*Mutant, patterns []string) ([]*Mutant, error) {
 			model, _, _ := strings.Cut(m.Name, "/")
 			ok, err := path.Match(p, m.Name)
 			if err != nil {
-				return nil, fmt.Errorf("%q is no pattern; write one such as 'raft/vote-*'", p)
+				return nil, fmt.Errorf("%q is not a valid pattern; use one such as 'raft/vote-*'", p)
 			}
 			if ok || p == model {
 				chosen[m], some = true, true
@@ -113,7 +113,7 @@ func Choose(mutants []*Mutant, patterns []string) ([]*Mutant, error) {
 func parse(module, file string, data []byte) (*Mutant, error) {
 	in := path.Dir(file)
 	if path.Base(in) != "mutants" {
-		return nil, errors.New("it is in no folder called mutants")
+		return nil, errors.New("it is not in a directory named mutants")
 	}
 	folder := path.Dir(in)
 	model := path.Base(folder)
@@ -133,11 +133,11 @@ func parse(module, file string, data []byte) (*Mutant, error) {
 		old, new := archive.Files[i], archive.Files[i+1]
 		switch {
 		case old.Name != "old" || new.Name != "new":
-			return nil, fmt.Errorf("sections %s and %s: they are old and new, in turn", old.Name, new.Name)
+			return nil, fmt.Errorf("sections %s and %s: sections must alternate between old and new", old.Name, new.Name)
 		case len(old.Data) == 0:
 			return nil, errors.New("no old lines")
 		case bytes.Equal(old.Data, new.Data):
-			return nil, errors.New("the new lines are the old ones")
+			return nil, errors.New("the new lines equal the old ones")
 		}
 		m.edits = append(m.edits, edit{string(old.Data), string(new.Data)})
 	}
@@ -157,7 +157,7 @@ func (m *Mutant) head(text string) error {
 		}
 		key, value, ok := strings.Cut(line, ": ")
 		if !ok {
-			return fmt.Errorf("%q: the head has lines of the form key: value", line)
+			return fmt.Errorf("%q: header lines must have the form key: value", line)
 		}
 		fields[key] = append(fields[key], value)
 		last = key
@@ -178,11 +178,11 @@ func (m *Mutant) head(text string) error {
 	}
 	delete(fields, "property")
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
-		return fmt.Errorf("%s is no key, or is there more than once", key)
+		return fmt.Errorf("%s is an unknown or repeated key", key)
 	}
 	switch {
 	case m.What == "" || m.Source == "" || m.file == "":
-		return errors.New("it needs what, source and file")
+		return errors.New("it needs the keys what, source and file")
 	case (m.Scenario == "") == (test == ""):
 		return errors.New("it needs either scenario or test")
 	case (len(m.Properties) == 0) == (m.Equivalent == ""):
@@ -191,7 +191,7 @@ func (m *Mutant) head(text string) error {
 	if test != "" {
 		args, ok := strings.CutPrefix(test, "go test ")
 		if !ok {
-			return fmt.Errorf("test: %q is no go test command", test)
+			return fmt.Errorf("test: %q is not a go test command", test)
 		}
 		m.Test = strings.Fields(args)
 	}

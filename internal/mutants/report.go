@@ -162,14 +162,14 @@ func (s Summary) String() string {
 		}
 	}
 	if s.Median > 0 {
-		fmt.Fprintf(&b, ". Seeds to find, over mutants: median %d, most %d; hard are %d of %d, which is %d %%",
+		fmt.Fprintf(&b, ". Seeds to detection: median %d, maximum %d; %d of %d (%d %%) are hard",
 			s.Median, s.Most, s.Hard, s.Swept, 100*s.Hard/s.Swept)
 	}
 	if s.Shrunk > 0 {
-		fmt.Fprintf(&b, ". Shrunk, medians over %d: %d faults and %d operations", s.Shrunk, s.Faults, s.Operations)
+		fmt.Fprintf(&b, ". Median size of %d shrunk plans: %d faults and %d operations", s.Shrunk, s.Faults, s.Operations)
 	}
 	if s.StructureRuns > 0 { // a page that was updated in part does not know
-		fmt.Fprintf(&b, ", after the first hundred runs %d and %d; the structure takes %d runs, the whole %.1f s",
+		fmt.Fprintf(&b, " (%d and %d after 100 runs); the structure takes %d runs, and all shrinking %.1f s",
 			s.Early.Faults, s.Early.Operations, s.StructureRuns, s.Seconds)
 	}
 	return b.String() + "."

@@ -21,9 +21,9 @@ import (
 // switchVariable is the environment variable that names the mutant which is switched on.
 const switchVariable = "SEEDBED_MUTANT"
 
-// switched returns the files, by their paths from the root, that put mutants behind switches, and the mutants that they have. A mutant is left
+// addSwitches returns the files, by their paths from the root, that put mutants behind switches, and the mutants that they have. A mutant is left
 // out if it changes more than the bodies of functions, or does not fit its source.
-func switched(mutants []*Mutant, read func(file string) (string, error)) (files map[string]string, have []*Mutant) {
+func addSwitches(mutants []*Mutant, read func(file string) (string, error)) (files map[string]string, have []*Mutant) {
 	sources := map[string]*source{}
 	for i, m := range mutants {
 		if sources[m.file] == nil {
@@ -89,7 +89,7 @@ func (s *source) maybeAdd(m *Mutant, suffix string) bool {
 		if body == s.textOf(f.Body) {
 			continue
 		}
-		head, call, ok := s.copyOf(f, suffix)
+		head, call, ok := s.copyFunction(f, suffix)
 		if !ok || strings.Contains(body, "recover()") { // recover works only in the very function that was deferred
 			return false
 		}
@@ -108,9 +108,9 @@ func (s *source) maybeAdd(m *Mutant, suffix string) bool {
 	return true
 }
 
-// copyOf returns the head of a function's copy, and the call by which the function hands over to it. A method whose receiver has no name
+// copyFunction returns the head of a function's copy, and the call by which the function hands over to it. A method whose receiver has no name
 // cannot do that.
-func (s *source) copyOf(f *ast.FuncDecl, suffix string) (head, call string, ok bool) {
+func (s *source) copyFunction(f *ast.FuncDecl, suffix string) (head, call string, ok bool) {
 	name := f.Name.Name + suffix
 	head, call = "func "+name, name
 	if f.Recv != nil {
@@ -121,10 +121,10 @@ func (s *source) copyOf(f *ast.FuncDecl, suffix string) (head, call string, ok b
 		head, call = "func "+s.textOf(f.Recv)+" "+name, receiver[0].Name+"."+name
 	}
 	if f.Type.TypeParams != nil {
-		parameters, arguments := s.named(f.Type.TypeParams)
+		parameters, arguments := s.namedParameters(f.Type.TypeParams)
 		head, call = head+"["+parameters+"]", call+"["+arguments+"]"
 	}
-	parameters, arguments := s.named(f.Type.Params)
+	parameters, arguments := s.namedParameters(f.Type.Params)
 	head, call = head+"("+parameters+")", call+"("+arguments+")"
 	if f.Type.Results != nil {
 		head += " " + s.textOf(f.Type.Results)
@@ -132,8 +132,8 @@ func (s *source) copyOf(f *ast.FuncDecl, suffix string) (head, call string, ok b
 	return head, call, true
 }
 
-// named returns the parameters that have a name, as they are declared and as they are handed on.
-func (s *source) named(list *ast.FieldList) (parameters, arguments string) {
+// namedParameters returns the parameters that have a name, as they are declared and as they are handed on.
+func (s *source) namedParameters(list *ast.FieldList) (parameters, arguments string) {
 	for _, field := range list.List {
 		for _, name := range field.Names {
 			if name.Name == "_" {

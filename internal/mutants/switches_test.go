@@ -60,7 +60,7 @@ func TestASwitchTurnsOnOneMutant(t *testing.T) {
 		mutant("no Go", edit{"\treturn\n", "\treturn }\n"}),
 		mutant("gone", edit{"\treturn 3\n", ""}),
 	}
-	files, have := switched(append(alone, switchable...), func(string) (string, error) { return calculator, nil })
+	files, have := addSwitches(append(alone, switchable...), func(string) (string, error) { return calculator, nil })
 	require.Equal(t, switchable, have)
 	assert.NotContains(t, files["main.go"], "half of it")
 

@@ -60,7 +60,7 @@ func (r *Results) Add(p *Part) error {
 // Merge adds what came of other seeds of the scenario.
 func (p *Part) Merge(o *Part) error {
 	if rest := o.Seeds.Without(p.Seeds); rest.Len() != o.Seeds.Len() {
-		return fmt.Errorf("seeds %s of %s would count twice", o.Seeds.Without(rest), p.Scenario.Name)
+		return fmt.Errorf("seeds %s of %s would be counted twice", o.Seeds.Without(rest), p.Scenario.Name)
 	}
 	p.Seeds = p.Seeds.With(o.Seeds)
 	p.Tally.Merge(o.Tally)
@@ -86,25 +86,25 @@ func (r *Results) JSON() ([]byte, error) {
 func Read(data []byte, build string, find func(name string) (*harness.Scenario, error)) (*Results, error) {
 	var j resultsJSON
 	if err := json.Unmarshal(data, &j); err != nil {
-		return nil, fmt.Errorf("no results of a sweep: %w", err)
+		return nil, fmt.Errorf("not a tally file: %w", err)
 	}
 	switch {
 	case j.Format == 0:
-		return nil, fmt.Errorf("no results of a sweep: write them with sweep --tally")
+		return nil, fmt.Errorf("not a tally file: write one with sweep --tally")
 	case j.Format > Format:
-		return nil, fmt.Errorf("tally: %d is newer than what this build reads, which is up to %d", j.Format, Format)
+		return nil, fmt.Errorf("tally: %d is too new; this build reads formats up to %d", j.Format, Format)
 	case j.Build != build:
-		return nil, fmt.Errorf("build: these are results of %s, and this is %s", j.Build, build)
+		return nil, fmt.Errorf("build: these results are from %s, and this is %s", j.Build, build)
 	}
 	r := &Results{Build: j.Build}
 	for _, s := range j.Sweeps {
-		if err := s.check(); err != nil {
+		if err := s.validate(); err != nil {
 			return nil, fmt.Errorf("sweeps: %w", err)
 		}
 		r.Expect(s)
 	}
 	for _, p := range j.Parts {
-		part, err := p.read(find)
+		part, err := p.decodePart(find)
 		if err == nil {
 			err = r.Add(part)
 		}
@@ -115,7 +115,7 @@ func Read(data []byte, build string, find func(name string) (*harness.Scenario, 
 	return r, nil
 }
 
-func (p *partJSON) read(find func(name string) (*harness.Scenario, error)) (*Part, error) {
+func (p *partJSON) decodePart(find func(name string) (*harness.Scenario, error)) (*Part, error) {
 	s, err := find(p.Scenario)
 	if err != nil {
 		return nil, err
@@ -129,7 +129,7 @@ func (p *partJSON) read(find func(name string) (*harness.Scenario, error)) (*Par
 		return nil, fmt.Errorf("%s: %w", p.Scenario, err)
 	}
 	if p.Tally == nil || uint64(p.Tally.Seeds) != ran.Len() {
-		return nil, fmt.Errorf("%s: results: these are not those of %d seeds", p.Scenario, ran.Len())
+		return nil, fmt.Errorf("%s: results: the counts do not match the %d seeds", p.Scenario, ran.Len())
 	}
 	p.Tally.Scenario = s
 	return &Part{Scenario: s, Seeds: ran, Tally: p.Tally, Divergence: p.Divergence, Wall: time.Duration(p.Wall * float64(time.Second))}, nil

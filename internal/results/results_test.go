@@ -63,15 +63,15 @@ func TestResultsMergeInAnyOrder(t *testing.T) {
 func TestBadResults(t *testing.T) {
 	good := Results{Build: "this"}
 	require.NoError(t, good.Add(run(t, "raft/deposed", seeds.Ranges{{First: 1, Last: 3}})))
-	require.EqualError(t, good.Add(run(t, "raft/deposed", seeds.Ranges{{First: 3, Last: 4}})), "seeds 3 of raft/deposed would count twice")
+	require.EqualError(t, good.Add(run(t, "raft/deposed", seeds.Ranges{{First: 3, Last: 4}})), "seeds 3 of raft/deposed would be counted twice")
 	require.Equal(t, int64(3), good.Parts[0].Tally.Seeds, "nothing has changed")
 	data, err := good.JSON()
 	require.NoError(t, err)
 	for _, c := range []struct{ old, new, want string }{
-		{string(data), "scenario  seeds", "no results of a sweep: invalid character 's' looking for beginning of value"},
-		{string(data), "{}", "no results of a sweep: write them with sweep --tally"},
-		{`"tally":1`, `"tally":2`, "tally: 2 is newer than what this build reads, which is up to 1"},
-		{`"build":"this"`, `"build":"that"`, "build: these are results of that, and this is this"},
+		{string(data), "scenario  seeds", "not a tally file: invalid character 's' looking for beginning of value"},
+		{string(data), "{}", "not a tally file: write one with sweep --tally"},
+		{`"tally":1`, `"tally":2`, "tally: 2 is too new; this build reads formats up to 1"},
+		{`"build":"this"`, `"build":"that"`, "build: these results are from that, and this is this"},
 		{`"seeds":"1-3"`, `"seeds":"1-4"`, "raft/deposed: results: these are not those of 4 seeds"},
 		{`"seeds":"1-3"`, `"seeds":"3-1"`, `raft/deposed: seeds "3-1": "3-1" runs backwards; write 1-3`},
 		{`"seeds":"1-3"`, `"digest":"ab","seeds":"1-3"`, "raft/deposed: these results are of another version of the program"},

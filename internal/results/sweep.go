@@ -23,7 +23,7 @@ type Sweep struct {
 // FirstOfPart is where part k of a sweep by time starts. Its seeds have no end, so each part gets a range of its own.
 func FirstOfPart(first, k uint64) uint64 { return first + (k-1)<<40 }
 
-func (s Sweep) check() error {
+func (s Sweep) validate() error {
 	count := uint64(MaxParts)
 	if s.First == 0 {
 		all, err := seeds.Parse(s.Seeds)
@@ -38,8 +38,8 @@ func (s Sweep) check() error {
 	return nil
 }
 
-// required returns the seeds that each part must have run. A part of a sweep by time promises only its first one.
-func (s Sweep) required() (parts []seeds.Ranges) {
+// requiredSeeds returns the seeds that each part must have run. A part of a sweep by time promises only its first one.
+func (s Sweep) requiredSeeds() (parts []seeds.Ranges) {
 	all, _ := seeds.Parse(s.Seeds) // check has parsed it
 	for k := uint64(1); k <= s.Parts; k++ {
 		if first := FirstOfPart(s.First, k); s.First > 0 {
@@ -73,7 +73,7 @@ func (r *Results) Missing() (gaps []string) {
 		ran[p.Scenario.Name] = p.Seeds
 	}
 	for _, s := range r.Sweeps {
-		required := s.required()
+		required := s.requiredSeeds()
 		whole := seeds.Ranges{}.With(slices.Concat(required...))
 		var lacking []string
 		var absent seeds.Ranges
@@ -98,7 +98,7 @@ func (s Sweep) describeGap(required []seeds.Ranges, absent seeds.Ranges, scenari
 	}
 	what := "seeds " + absent.String()
 	if s.First > 0 {
-		what = fmt.Sprintf("a sweep by time from seed %d", s.First)
+		what = fmt.Sprintf("a timed sweep from seed %d", s.First)
 	}
 	if s.Parts == 1 {
 		return fmt.Sprintf("%s of %s", what, names)
