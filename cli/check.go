@@ -15,72 +15,73 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/histories"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 func (a *app) checkCommand() *cobra.Command {
-	var models table
+	var models cmdline.Table
 	for _, m := range histories.Models() {
-		models.add("  "+m.Name, m.Doc+also(m))
+		models.Add("  "+m.Name, m.Doc+also(m))
 	}
-	var list strings.Builder
-	models.write(&list) // a Builder takes everything
 	c := &cobra.Command{
 		Use:   "check FILE --model MODEL [--format FORMAT] [--level LEVEL] [--initial VALUE] [--nil MEANING] [--linearizable] [--fifo] [--total N] [--negative] [--read-to-end] [--at-least-once] [--steps N] [--page FILE] [--json]",
-		Short: "Judge a history that another tool has recorded.",
-		Long: `Judge what clients of any system did, as another tool has recorded it. FILE is - for standard input, and may be
-gzipped. It has an entry for each beginning and each end of an operation, in the order in which they happened, in one
-of four forms:
+		Short: "Check a history that another tool recorded.",
+		Long: `Check a history of client operations, recorded from any system, against a consistency model. FILE may be gzipped, or -
+for standard input. It has one entry for each invocation and each completion, in order of occurrence, in one of four
+formats:
 
   edn           Jepsen's: {:index 0, :type :invoke, :process 0, :f :read, :value nil}
   json          the same, as elle-cli reads it: {"index":0, "type":"invoke", "process":0, "f":"read", "value":null}
   csv           a table whose first row names the fields: index,time,type,process,f,value
   register-log  Jepsen's history.txt, or its log: 0  :invoke  :read  nil
 
-Entries stand one after the other, in a list, or in a map that has it as its history. The type is invoke, ok, fail (it has
-not happened) or info (it may have, or may still). Processes are numbers or names; one that only ever informs is a nemesis,
-and passed over. Entries are in the order of their indices, else of their times, else of the file; for logs of many
-clients, put one after the other, they need times. Where a model has many objects, the key of one is a field "key", or the
-value is [key value]. A cas that fails without an error has found another value, unless reads fail so, too. The string
-"4" differs from the number 4. A read with :final? true may not be stale. Models, with their operations:
+Entries may be concatenated, in a list, or in the history field of a map. The type is invoke, ok, fail (the operation had
+no effect) or info (it may have taken effect, or still may). Processes are numbers or names; a process with only info
+entries is a nemesis and is ignored. Entries are ordered by index, else by time, else by position in the file, so
+concatenated logs of several clients need times. In a model with several objects, the key is in a "key" field, or the
+value is [key value]. A cas that fails without an error is taken to have found another value, unless reads also fail
+that way. The string "4" differs from the number 4. A read with :final? true must not be stale.
 
-` + list.String() + `
-Steps in what is printed are the entries' indices, or their numbers from 1 on; n3 is process 3.
+The models and their operations:
 
-A million operations take about 1 GiB of memory, and transactions more; a history that does not fit is refused. An entry may
-have 64 MiB, and values be nested 100 deep.
+` + models.String() + `
+In the output, a step is an entry's index, or its position counted from 1, and n3 is process 3.
 
-The verdict is unknown if nothing was checked, as in a set to which nothing was added, or if a search gave up.
+A million operations take about 1 GiB of memory, and transactions take more; a history that does not fit is rejected. An
+entry may be up to 64 MiB long, and values may be nested 100 deep.
 
-Exit codes: 0 valid; 1 invalid, or unknown; 2 the file cannot be read, or is no such history.`,
+The verdict is unknown if nothing was checked, as in a set without any add, or if a search gave up.
+
+Exit codes: 0 valid; 1 invalid or unknown; 2 the file cannot be read or is not a history of this model.`,
 		Example: a.examples(
 			"check history.edn --model cas-register", "",
-			"check history.json --model list-append --level snapshot-isolation", "less than strict serializability",
-			"check history.edn --model queue --fifo --json", "for another program",
+			"check history.json --model list-append --level snapshot-isolation", "a weaker isolation level",
+			"check history.edn --model queue --fifo --json", "output for scripts",
 			"check - --model bank --total 100 < history.edn", ""),
 	}
-	model := newOption(c, "model", "MODEL", "what the clients used: one of those above", histories.FindModel)
-	format := newOption(c, "format", "FORMAT", "the form of the file: edn, json, csv or register-log; found by its content unless given", named("form of a file", histories.Formats(), func(f histories.Format) string { return string(f) }))
-	level := newOption(c, "level", "LEVEL", "of list-append and rw-register, what is promised: strict-serializable unless given; of log: read-committed unless given, and what is stronger isolates sends, too", levelOf)
-	initial := newOption(c, "initial", "VALUE", "of registers and kv, what each holds at first: nothing unless given; of bank, what each account has", func(text string) (string, error) { return text, nil })
-	null := newOption(c, "nil", "MEANING", "of registers and kv, what a read of nil says: absent (there was nothing) unless given, or unknown (nobody knows what was read, as Knossos has it)",
+	model := newOption(c, "model", "MODEL", "the model to check against, from the list above", histories.FindModel)
+	format := newOption(c, "format", "FORMAT", "edn, json, csv or register-log (default: detected from the content)", named("format", histories.Formats(), func(f histories.Format) string { return string(f) }))
+	level := newOption(c, "level", "LEVEL", "list-append, rw-register: the isolation level (default strict-serializable); log: likewise (default read-committed; stronger levels also isolate sends)", levelOf)
+	initial := newOption(c, "initial", "VALUE", "registers, kv: the initial value (default: absent); bank: each account's initial balance", func(text string) (string, error) { return text, nil })
+	null := newOption(c, "nil", "MEANING", "registers, kv: whether a read of nil means absent (the default) or unknown, as in Knossos",
 		named("meaning of nil", []string{"absent", "unknown"}, func(text string) string { return text }))
-	linearizable := newFlag(c, "linearizable", "of set: reads may not be stale")
-	fifo := newFlag(c, "fifo", "of queue: elements leave in the order in which they came")
-	total := newOption(c, "total", "N", "of bank, what is in all accounts: what the first read has unless given", wholeNumber)
-	negative := newFlag(c, "negative", "of bank: accounts may be overdrawn")
-	readToEnd := newFlag(c, "read-to-end", "of log: readers came to the end, so what nobody has polled is lost")
-	atLeastOnce := newFlag(c, "at-least-once", "of queue and log: what was put in once may come out more than once")
-	steps := newOption(c, "steps", "N", fmt.Sprintf("give up on a key after so many steps of a search; %d unless given", histories.DefaultBudget),
+	linearizable := newFlag(c, "linearizable", "set: reads must not be stale")
+	fifo := newFlag(c, "fifo", "queue: elements must be dequeued in the order of their enqueues")
+	total := newOption(c, "total", "N", "bank: the sum of all balances (default: that of the first read)", wholeNumber)
+	negative := newFlag(c, "negative", "bank: accounts may be overdrawn")
+	readToEnd := newFlag(c, "read-to-end", "log: consumers read to the end, so a record that was never polled is lost")
+	atLeastOnce := newFlag(c, "at-least-once", "queue, log: allow duplicate delivery")
+	steps := newOption(c, "steps", "N", fmt.Sprintf("give up on a key after this many search steps (default %d)", histories.DefaultBudget),
 		number(1, math.MaxInt32))
-	page := newOption(c, "page", "FILE", "of what is linearizable or not: show in this file how far it can be put in order, as Porcupine draws it", path)
+	page := newOption(c, "page", "FILE", "linearizability models: write Porcupine's HTML visualization to this file", path)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		switch {
 		case len(args) != 1:
 			return fmt.Errorf("check takes one file, not %d", len(args))
 		case !model.given:
-			return fmt.Errorf("check needs --model MODEL: there are %s", names(histories.Models(), func(m *histories.Model) string { return m.Name }))
+			return fmt.Errorf("check needs --model MODEL; choose one of %s", names(histories.Models(), func(m *histories.Model) string { return m.Name }))
 		}
 		for _, f := range []struct {
 			given bool
@@ -90,7 +91,7 @@ Exit codes: 0 valid; 1 invalid, or unknown; 2 the file cannot be read, or is no 
 			{total.given, "total"}, {negative.given, "negative"}, {readToEnd.given, "read-to-end"}, {atLeastOnce.given, "at-least-once"},
 		} {
 			if f.given && !slices.Contains(model.value.Options, f.flag) {
-				return fmt.Errorf("--%s is for --model %s, and means nothing for %s", f.flag, heeding(f.flag), model.value.Name)
+				return fmt.Errorf("--%s applies to --model %s, not to %s", f.flag, heeding(f.flag), model.value.Name)
 			}
 		}
 		if _, err := wholeNumber(initial.value); initial.given && model.value.Name == "bank" && err != nil {
@@ -145,7 +146,7 @@ func (a *app) check(path string, m *histories.Model, o histories.Options, page s
 	case err != nil:
 		return err
 	case info.IsDir():
-		return fmt.Errorf("%s is a folder; check takes a file", path)
+		return fmt.Errorf("%s is a directory; check takes a file", path)
 	}
 	done := func() {}
 	if isTerminal(a.stderr) {
@@ -172,7 +173,7 @@ func (a *app) check(path string, m *histories.Model, o histories.Options, page s
 
 func writeCheckedPage(page, path string, m *histories.Model, h *histories.History, r checkers.Result) error {
 	if h.Linear == nil {
-		return fmt.Errorf("--page is for what is linearizable or not, such as --model register; %s as %s is judged otherwise", path, m.Name)
+		return fmt.Errorf("--page needs a linearizability check, such as --model register; %s as %s is checked differently", path, m.Name)
 	}
 	p := checkers.Page{Title: fmt.Sprintf("%s as %s: %s", path, m.Name, r.Verdict)}
 	return writeFile("page", page, func(w io.Writer) error { return p.Write(w, *h.Linear, h.Ops) })
@@ -194,7 +195,7 @@ func (a *app) printChecked(path string, m *histories.Model, h *histories.History
 		verdict += ": " + r.Anomaly
 	}
 	fmt.Fprintf(a.stdout, "%s as %s: %s\n", path, m.Name, verdict)
-	fmt.Fprintf(a.stdout, "%s in %s of %s: %d ok, %d failed, %d of unknown outcome, %d without an end\n",
+	fmt.Fprintf(a.stdout, "%s in %s of %s: %d ok, %d failed, %d of unknown outcome, %d never completed\n",
 		plural(len(h.Ops), "operation"), entriesText(h.Entries), h.Format,
 		h.Count(sim.OK), h.Count(sim.Fail), h.Count(sim.Info), h.Count(sim.Pending))
 	if r.Property != "" {
@@ -282,7 +283,7 @@ func levelOf(text string) (checkers.Level, error) {
 			text = name
 		}
 	}
-	return named("level of isolation", levels(), levelName)(text)
+	return named("isolation level", levels(), levelName)(text)
 }
 
 func levelName(l checkers.Level) string { return strings.ReplaceAll(l.String(), " ", "-") }

@@ -1,6 +1,6 @@
 // Package cli is the command line over any set of scenarios: list, plan, run, sweep, merge, shrink, mutants, trace, explain,
-// view, state, export and check. It is not the runner: package scenarios runs and judges, this package reads what people type,
-// prints what came of it, and sets the exit code.
+// view, state, export and check. It is not the runner: package harness runs and checks scenarios, while this package parses
+// arguments, prints results and sets the exit code.
 //
 // A module of its own gets all of it with
 //
@@ -23,17 +23,20 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
+	"os/signal"
+	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/studies"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -82,18 +85,11 @@ func Run(args []string, stdout, stderr io.Writer, registry *harness.Registry, li
 
 func (p Program) run(args []string, stdout, stderr io.Writer, registry *harness.Registry) int {
 	out := &sink{w: stdout}
-	a := &app{name: program(), again: invocation(), registry: registry, studies: p.Studies, stdout: out, stderr: stderr}
+	a := &app{name: cmdline.Program(), again: invocation(), registry: registry, studies: p.Studies, stdout: out, stderr: stderr}
 	if p.Open != nil {
 		registry.OpenFiles(func(file string) (*harness.Scenario, error) { return p.Open(file, stderr) })
 	}
-	root := a.root()
-	for _, c := range p.Commands {
-		root.AddCommand(a.own(c))
-	}
-	root.SetArgs(args)
-	root.SetOut(out)
-	root.SetErr(stderr)
-	err := root.Execute()
+	err := cmdline.ExecuteRoot(a.root(p.Commands), args, out, stderr)
 	if out.err != nil {
 		err = fmt.Errorf("cannot write the output: %w", out.err)
 	}
@@ -117,23 +113,22 @@ type app struct {
 // escalate keeps the worst of the exit codes that the parts of a command came to.
 func (a *app) escalate(code int) { a.code = max(a.code, code) }
 
-func (a *app) root() *cobra.Command {
+func (a *app) root(extra []Command) *cobra.Command {
 	c := &cobra.Command{
 		Use:   a.name + " COMMAND",
-		Short: "Run simulated systems from seeds, and judge them.",
-		Long: a.fill(`One seed decides all that happens in a run: delays, losses, crashes, clock errors and what clients do. {me} runs
-scenarios from seeds, judges the runs, and shows what broke in those that failed.
+		Short: "Test distributed systems by deterministic simulation.",
+		Long: a.fill(`{me} tests distributed systems by deterministic simulation. One seed determines everything in a run: delays, packet
+loss, crashes, clock errors and the workload. Every failure can therefore be reproduced, shrunk and explained.
 
-Exit codes: 0 as expected; 1 a property was violated, a verdict is unknown, or, in a sweep of at least 200 seeds, a
-"sometimes" never held; 2 wrong usage, or a file that cannot be read or written; 3 a determinism failure; 130 a sweep
-was interrupted and had found nothing.`),
+Exit codes: 0 as expected; 1 a property was violated, a verdict is unknown, or a "sometimes" property never held in a
+sweep of at least 200 seeds; 2 a usage or I/O error; 3 a run was not deterministic; 130 a sweep was interrupted before
+it found a failure.`),
 		Example: a.examples(
-			"sweep", "every scenario, many seeds",
-			"run {scenario} --seed 7", "one seed",
-			"run {scenario} --seed 7 --trace 7.trace", "and a recording of it",
-			"trace 7.trace --node n1", "what n1 went through",
-			"shrink {scenario} --seed 76", "a failing seed, made small",
-			"check history.edn --model register", "what another tool has recorded"),
+			"sweep --for 45s", "run every scenario with many seeds",
+			"run {scenario} --seed 7", "run one seed",
+			"shrink {scenario} --seed 76", "minimize a failing seed",
+			"check history.edn --model register", "check a history that another tool recorded",
+			"completion bash --help", "set up tab completion"),
 		Version: buildText(trace.ThisBuild()),
 		Args:    a.knownCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -141,46 +136,51 @@ was interrupted and had found nothing.`),
 			c.SetOut(a.stderr)
 			return c.Help()
 		},
-		SilenceErrors:         true,
-		SilenceUsage:          true,
-		DisableFlagsInUseLine: true,
-		CompletionOptions:     cobra.CompletionOptions{HiddenDefaultCmd: true},
 	}
-	c.SetUsageTemplate(usage)
 	c.SetVersionTemplate("{{.Version}}\n")
 	c.SetHelpCommand(a.helpCommand())
-	c.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		if bad := new(badFlag); errors.As(err, &bad) {
-			return bad
-		}
-		return fmt.Errorf("%w; see %s --help", err, c.CommandPath())
-	})
 	c.AddCommand(a.listCommand(), a.planCommand(), a.runCommand(), a.sweepCommand(), a.mergeCommand(), a.shrinkCommand(), a.mutantsCommand(), a.traceCommand(), a.stateCommand(), a.checkCommand(), a.exportCommand(), a.explainCommand(), a.diffCommand(), a.viewCommand())
 	if len(a.studies) > 0 {
 		c.AddCommand(a.studyCommand())
 	}
-	for _, sub := range c.Commands() {
-		sub.DisableFlagsInUseLine = true // they are in its Use
+	for _, one := range extra {
+		c.AddCommand(a.own(one))
 	}
+	c.SetOut(a.stdout) // the completion command keeps the writer that it is created with
+	c.InitDefaultCompletionCmd()
+	for _, sub := range c.Commands() {
+		if sub.Name() == "completion" && !sub.Runnable() { // cobra would answer an unknown shell with help and exit code 0
+			sub.Use, sub.Short = "completion SHELL", "Print a tab completion script for bash, zsh, fish or PowerShell."
+			sub.Long = sub.Short + "\nIt completes commands, flags and scenario names. Each shell's --help explains how to install the script."
+			sub.Args, sub.RunE = a.knownCommand, c.RunE
+		}
+	}
+	groupCommands(c)
 	return c
 }
 
-// usage is the part of a help text after what the command does.
-const usage = `Usage:
-  {{.UseLine}}
+// tasks groups commands in the help. It also names commands that only some programs have.
+var tasks = []struct{ title, commands string }{
+	{"Get started", "init list try build"},
+	{"Find bugs", "sweep test check"},
+	{"Debug a failure", "run shrink explain diff plan trace view state export"},
+	{"Use many machines", "campaign worker merge"},
+	{"Measure", "mutants study"},
+	{"Other commands", ""}, // takes the rest
+}
 
-Examples:
-{{.Example}}
-{{- if .HasAvailableSubCommands}}
-
-Commands:
-{{- range .Commands}}{{if .IsAvailableCommand}}
-  {{rpad .Name 8}} {{.Short}}{{end}}{{end}}
-{{- end}}
-
-Flags:
-{{.LocalFlags.FlagUsages | trimTrailingWhitespaces}}
-`
+// groupCommands assigns each subcommand to its task, and omits tasks without commands.
+func groupCommands(root *cobra.Command) {
+	for _, task := range tasks {
+		for _, sub := range root.Commands() {
+			if sub.GroupID == "" && (task.commands == "" || slices.Contains(strings.Fields(task.commands), sub.Name())) {
+				if sub.GroupID = task.title; !root.ContainsGroup(task.title) {
+					root.AddGroup(&cobra.Group{ID: task.title, Title: task.title})
+				}
+			}
+		}
+	}
+}
 
 // own is a command of the program's own, which reads its flags itself.
 func (a *app) own(c Command) *cobra.Command {
@@ -197,7 +197,7 @@ func (a *app) own(c Command) *cobra.Command {
 // helpCommand is cobra's but for its exit code when there is no such command.
 func (a *app) helpCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "help [COMMAND]", Short: "Say more about a command.", Hidden: true,
+		Use: "help [COMMAND]", Short: "Show the help of a command.", Hidden: true,
 		RunE: func(c *cobra.Command, args []string) error {
 			of, rest, err := c.Root().Find(args)
 			switch {
@@ -223,18 +223,15 @@ func (a *app) knownCommand(c *cobra.Command, args []string) error {
 			names = append(names, sub.Name())
 		}
 	}
-	return fmt.Errorf("unknown command %q: there are %s", args[0], strings.Join(names, ", "))
+	return fmt.Errorf("unknown command %q; choose one of %s", args[0], strings.Join(names, ", "))
 }
 
 // examples are command lines, each with what it does, which may be empty.
 func (a *app) examples(pairs ...string) string {
-	var t table
-	for i := 0; i < len(pairs); i += 2 {
-		t.add("  "+a.fill("{me} "+pairs[i]), pairs[i+1])
+	for i := range pairs {
+		pairs[i] = a.fill(pairs[i])
 	}
-	var b strings.Builder
-	t.write(&b) // a Builder takes everything
-	return strings.TrimSuffix(b.String(), "\n")
+	return cmdline.Examples(pairs...)
 }
 
 // fill completes a help text with the program's name and that of a scenario there is.
@@ -250,10 +247,9 @@ func (a *app) fill(text string) string {
 func (a *app) scenario(args []string) (*harness.Scenario, error) {
 	switch {
 	case len(args) == 0:
-		_, err := a.registry.Find("")
-		return nil, fmt.Errorf("the name of a scenario is missing: %s", strings.TrimPrefix(err.Error(), `unknown scenario "": `))
+		return nil, fmt.Errorf("name a scenario; %s list shows them", a.name)
 	case len(args) > 1:
-		return nil, fmt.Errorf("one scenario at a time, not %s; sweep takes several", strings.Join(args, " "))
+		return nil, fmt.Errorf("expected one scenario, got %s; only sweep takes several", strings.Join(args, " "))
 	}
 	return a.registry.Find(args[0])
 }
@@ -264,11 +260,15 @@ func (a *app) completeScenarios(*cobra.Command, []string, string) ([]string, cob
 	for _, s := range a.registry.All() {
 		names = append(names, s.Name+"\t"+s.Doc)
 	}
-	return names, cobra.ShellCompDirectiveNoFileComp
+	return names, cobra.ShellCompDirectiveDefault // a cluster spec or a trace may stand in place of a name
 }
 
-// program is the name this command line goes by.
-func program() string { return strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") }
+// interruptContext returns a context that the first interrupt cancels. A second one ends the process.
+func interruptContext() (context.Context, context.CancelFunc) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop)
+	return ctx, stop
+}
 
 // printJSON prints a value in lines.
 func (a *app) printJSON(v any) error {

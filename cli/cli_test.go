@@ -28,6 +28,10 @@ func TestMain(m *testing.M) {
 		"seedbed":      func() { cli.Main(toys()...) },
 		"seedbed-many": func() { cli.Main(many()) },
 		"seedbed-hang": func() { cli.Main(hangs()) },
+		"seedbed-doubtful": func() {
+			commands := []cli.Command{{Name: "init", Short: "Write a first test."}, {Name: "deploy", Short: "Deploy."}}
+			cli.Program{Scenarios: doubtful(), Commands: commands}.Main()
+		},
 		"seedbed-studies": func() {
 			cli.Program{Scenarios: toys(), Studies: []*studies.Study{dice}}.Main()
 		},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 )
 
 // isFolder is false as well for what is not there.
@@ -70,8 +71,8 @@ func (a *app) printCorpus(runners []*runner) error {
 		}
 		fmt.Fprintln(a.stdout)
 	}
-	t := table{right: 0}
-	t.add("plan", "scenario", "seed", "verdict", "steps", "virtual", "wall")
+	t := cmdline.Table{}
+	t.Add("plan", "scenario", "seed", "verdict", "steps", "virtual", "wall")
 	for _, r := range runners {
 		verdict := r.result.Verdict.String()
 		switch {
@@ -82,10 +83,10 @@ func (a *app) printCorpus(runners []*runner) error {
 		case r.failure != nil:
 			verdict += ", as expected of this demonstration"
 		}
-		t.add(filepath.Base(r.file), r.result.Scenario, strconv.FormatUint(r.plan.Seed, 10), verdict,
+		t.Add(filepath.Base(r.file), r.result.Scenario, strconv.FormatUint(r.plan.Seed, 10), verdict,
 			strconv.FormatUint(r.result.Steps, 10), r.result.Virtual.String(), r.wall.Round(100*time.Microsecond).String())
 	}
-	if err := t.write(a.stdout); err != nil {
+	if err := t.Write(a.stdout); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(a.stdout, "%s, %d failed\n", plural(len(runners), "plan"), failed)

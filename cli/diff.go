@@ -15,6 +15,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
@@ -24,27 +25,28 @@ import (
 func (a *app) diffCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "diff SCENARIO --seed N [--nodes N] | --plan FILE [--without K] | TRACE TRACE [--report FILE] [--json]",
-		Short: "Run a seed with and without a fault, and tell where the runs come apart.",
-		Long: `Run one seed, or a plan from a file, once as it is and once without one or some of its faults, and tell where the runs
-come apart: the first step that differs, and when it came to which node. All else is the same: a packet's fate, a disk's
-latency and what a node draws do not depend on other faults. Faults have the numbers that "plan" prints.
+		Short: "Compare a run with and without a fault, and show where they diverge.",
+		Long: `Run one seed or plan twice, with and without some of its faults, and show where the runs diverge: the first step that
+differs, and when the difference reaches each node. Everything else stays the same, since packet delays and losses, disk
+latencies and each node's random numbers do not depend on other faults. Faults are numbered as "plan" prints them.
 
-Without --without each fault is left out in turn, and a line tells what came of that. A fault also changes the fate of all
-that comes after it, so a violation may be gone by chance. So where it is gone, both plans run again with other chances, that
-is, other root seeds, and the line tells how often it came: what a violation needs, it never comes without. Or two recorded
-runs are compared, whatever they are of.
+By default diff removes each fault in turn and prints one line per fault. Removing a fault changes everything after it,
+so a violation may disappear by luck. In that case both plans are rerun with other root seeds, and the line shows how
+often the violation occurred: a fault is necessary if the violation never occurs without it.
 
-Exit codes: 0 the runs were compared, whatever came of them.`,
+Given two traces, of any scenarios, diff compares those instead.
+
+Exit codes: 0 the runs were compared, whatever their verdicts.`,
 		Example: a.examples(
-			"diff {scenario} --seed 7", "what becomes of the run without each of its faults",
-			"diff {scenario} --seed 7 --without 3", "without the third, or several: 3,5-8",
-			"diff {scenario} --seed 7 --without 3 --report 7.html", "both runs in one page, for a browser",
-			"diff one.trace other.trace", "two recordings"),
+			"diff {scenario} --seed 7", "remove each fault in turn",
+			"diff {scenario} --seed 7 --without 3", "remove the third fault, or several: 3,5-8",
+			"diff {scenario} --seed 7 --without 3 --report 7.html", "show both runs in one HTML report",
+			"diff one.trace other.trace", "compare two traces"),
 		ValidArgsFunction: a.completeScenarios,
 	}
 	which := newChoice(c, "run", "this file")
-	without := newOption(c, "without", "K", "leave out this fault, or these: 3,5-8", faultSet)
-	page := newOption(c, "report", "FILE", "show both runs in this file, as a page for a browser", path)
+	without := newOption(c, "without", "K", "remove these faults, such as 3 or 3,5-8", faultSet)
+	page := newOption(c, "report", "FILE", "write an HTML report of both runs to this file", path)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		d := differ{runner: &runner{app: a}, page: page.value}
@@ -52,9 +54,9 @@ Exit codes: 0 the runs were compared, whatever came of them.`,
 		var err error
 		switch {
 		case recordings && len(args) == 1:
-			err = errors.New("diff takes two recordings, not one")
+			err = errors.New("diff takes two traces, not one")
 		case recordings && without.given:
-			err = errors.New("--without is about a seed or a plan, and these are recordings; leave it out")
+			err = errors.New("--without applies to a seed or a plan, not to traces")
 		case recordings:
 			err = d.recordings(args...)
 		default:
@@ -65,7 +67,7 @@ Exit codes: 0 the runs were compared, whatever came of them.`,
 		case without.given:
 			err = d.leaveOut(without)
 		case page.given:
-			err = errors.New("--report needs --without: it shows the run without one fault, or some")
+			err = errors.New("--report needs --without: the report compares two runs")
 		default:
 			return d.each(asJSON.value)
 		}
@@ -92,7 +94,7 @@ func isTrace(path string) bool {
 func faultSet(text string) (seeds.Ranges, error) {
 	rs, err := seeds.Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf(`%q are no faults; write the numbers that "plan" prints, such as 3 or 3,5-8`, text)
+		return nil, fmt.Errorf(`%q is not a list of faults; use the numbers that "plan" prints, such as 3 or 3,5-8`, text)
 	}
 	return rs, nil
 }
@@ -146,7 +148,7 @@ func (d *differ) leaveOut(numbers *option[seeds.Ranges]) error {
 		last++
 	}
 	if uint64(last) != numbers.value.Len() {
-		return fmt.Errorf("--without %s: the plan has %s; write numbers up to that", numbers.text, plural(len(d.plan.Faults), "fault"))
+		return fmt.Errorf("--without %s: the plan has only %s", numbers.text, plural(len(d.plan.Faults), "fault"))
 	}
 	if err := d.scenario.Check(p); err != nil {
 		return fmt.Errorf("--without %s leaves a plan that cannot be run: %w", numbers.text, err)
@@ -162,8 +164,8 @@ func (d *differ) leaveOut(numbers *option[seeds.Ranges]) error {
 		return err
 	}
 	if h, other := d.traces[0].Header(), d.traces[1].Header(); h.Violated() && other.Property != h.Property {
-		n := chancesOf(2, max(h.Steps, other.Steps))
-		d.chances = &chancesJSON{n, d.comes(d.runner.plan, h.Property, n), d.comes(p, h.Property, n)}
+		n := countTrials(2, max(h.Steps, other.Steps))
+		d.chances = &chancesJSON{n, d.countViolations(d.runner.plan, h.Property, n), d.countViolations(p, h.Property, n)}
 	}
 	return d.compare()
 }
@@ -213,10 +215,10 @@ func (d *differ) print() error {
 		fmt.Fprintf(d.stdout, "  left out: %s\n", faultText(fault))
 	}
 	if c := d.chances; c != nil {
-		fmt.Fprintf(d.stdout, "  with other chances the violation came in %d of %d runs with %s, and in %d without\n", c.With, c.Chances, itOrThem(len(d.missing)), c.Without)
+		fmt.Fprintf(d.stdout, "  with other seeds the violation occurred in %d of %d runs with %s, and in %d without\n", c.With, c.Chances, pronounFor(len(d.missing)), c.Without)
 	}
 	if len(d.apart) == 0 {
-		_, err := fmt.Fprintln(d.stdout, "no step differs, as far as both go")
+		_, err := fmt.Fprintln(d.stdout, "no step differs up to the end of the shorter run")
 		return err
 	}
 	first := &d.apart[0]
@@ -259,17 +261,17 @@ func (d *differ) each(asJSON bool) error {
 	}
 	h := d.traces[0].Header()
 	all := eachJSON{Scenario: h.Scenario, Seed: h.Seed, sideJSON: newSideJSON(d.traces[0])}
-	var t table
+	var t cmdline.Table
 	for i, e := range plan.Faults {
 		if clock.Time(e.At) > h.Virtual {
 			all.Later++
 			continue
 		}
-		p := without(plan, i)
+		p := removeFault(plan, i)
 		one := leftOutJSON{Fault: d.newFault(i, e)}
 		if err := d.scenario.Check(p); err != nil {
 			one.Why = err.Error()
-			t.add(strconv.Itoa(one.Number), e.When(), d.scenario.Rename(d.plan, e.String()), "", "cannot be left out: "+one.Why)
+			t.Add(strconv.Itoa(one.Number), e.When(), d.scenario.Rename(d.plan, e.String()), "", "cannot be left out: "+one.Why)
 		} else {
 			if err := d.record(1, "without", p); err != nil {
 				return err
@@ -289,30 +291,30 @@ func (d *differ) each(asJSON bool) error {
 			case side.Property != h.Property:
 				all.Needed++
 			case h.Property != "":
-				verdict = "violates the same"
+				verdict = "same violation"
 			}
-			t.add(strconv.Itoa(one.Number), e.When(), d.scenario.Rename(d.plan, e.String()), differs, verdict)
+			t.Add(strconv.Itoa(one.Number), e.When(), d.scenario.Rename(d.plan, e.String()), differs, verdict)
 		}
 		all.Without = append(all.Without, one)
 	}
 	if h.Violated() {
-		d.tryChances(&all, &t)
+		d.tryOtherSeeds(&all, &t)
 	}
 	if asJSON {
 		return d.printJSON(all)
 	}
 	fmt.Fprintf(d.stdout, "%s seed=%d  %s\n", h.Scenario, h.Seed, runLine(&h))
-	t.rows = slices.Insert(t.rows, 0, all.head())
-	if err := t.write(d.stdout); err != nil {
+	t.Rows = slices.Insert(t.Rows, 0, all.tableHeader())
+	if err := t.Write(d.stdout); err != nil {
 		return err
 	}
 	if all.Later > 0 {
-		fmt.Fprintf(d.stdout, "%s would strike after the end of the run\n", plural(all.Later, "more fault"))
+		fmt.Fprintf(d.stdout, "%s would be injected after the end of the run\n", plural(all.Later, "more fault"))
 	}
 	if !h.Violated() {
 		return nil
 	}
-	_, err := fmt.Fprintln(d.stdout, all.needs(len(plan.Faults)))
+	_, err := fmt.Fprintln(d.stdout, all.describeNecessity(len(plan.Faults)))
 	return err
 }
 

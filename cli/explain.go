@@ -16,24 +16,24 @@ import (
 func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain SCENARIO --seed N [--nodes N] | --plan FILE | TRACE [--value V] [--json]",
-		Short: "Tell in sentences how a run came to its violation, or where a value comes from.",
-		Long: `Run one seed, or a plan from a file, and tell in sentences how it came to its violation: the operations that show it,
-or what happened that it depends on and that is about what it is about; with the outages, faults and lost messages of those
-who have a part in it, and who did not know what. Or read a recorded run, whatever it is of. A run that is valid has no
-violation to explain.
+		Short: "Explain the causes of a violation, or the origin of a value.",
+		Long: `Run one seed or plan, or read a trace of any scenario, and explain its violation in sentences. The explanation lists the
+operations that expose the violation, or the causally earlier events on the same key or entry. It adds the outages,
+faults and lost messages of the nodes involved, and the information that each node lacked. A valid run has no violation
+to explain.
 
---value tells where a value comes from instead, in valid runs, too: who asked for it, which messages had it or were lost,
-what nodes said of it, and what came about more than once. It is a word as the trace has it: something that was written, a
-key, an id, or an operation such as #12.`,
+--value follows a value instead, in valid runs too: the client that submitted it, the messages that carried or lost it,
+the facts that nodes emitted about it, and any duplicates. Give it as the trace prints it: a written value, a key, an ID,
+or an operation such as #12.`,
 		Example: a.examples(
 			"explain {scenario} --seed 7", "",
-			"explain --plan findings/some-finding.json", "a finding of a sweep",
-			"explain {scenario} --seed 7 --value '#12'", "what came of operation 12",
-			"explain 7.trace --value 4711", "where 4711 comes from, in a recorded run"),
+			"explain --plan findings/some-finding.json", "explain a sweep's finding",
+			"explain {scenario} --seed 7 --value '#12'", "follow operation 12",
+			"explain 7.trace --value 4711", "follow the value 4711 through a trace"),
 		ValidArgsFunction: a.completeScenarios,
 	}
 	which := newChoice(c, "explain", "this file")
-	value := newOption(c, "value", "V", "tell where this comes from", oneWord)
+	value := newOption(c, "value", "V", "follow this value through the run", oneWord)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if !which.seed.given && !which.plan.given && len(args) == 1 && isTrace(args[0]) {
@@ -56,7 +56,7 @@ key, an id, or an operation such as #12.`,
 // oneWord reads a word of a recording.
 func oneWord(text string) (string, error) {
 	if strings.TrimSpace(text) == "" {
-		return "", errors.New("the value is empty; write a word that the trace has, such as 4711 or '#12'")
+		return "", errors.New("the value is empty; use a word from the trace, such as 4711 or '#12'")
 	}
 	return text, nil
 }
@@ -82,7 +82,7 @@ func tell(t *trace.Reader, value string) ([]report.Sentence, error) {
 	}
 	story, err := report.Trail(t, value)
 	if err == nil && len(story) == 0 {
-		err = fmt.Errorf("no step has %s; write a word as the trace command prints it", value)
+		err = fmt.Errorf("no step mentions %s; spell the value as the trace command prints it", value)
 	}
 	return story, err
 }

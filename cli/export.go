@@ -4,47 +4,45 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/export"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
 func (a *app) exportCommand() *cobra.Command {
-	var formats table
+	var formats cmdline.Table
 	for _, f := range export.Formats {
-		formats.add("  "+f.Name, f.Doc)
+		formats.Add("  "+f.Name, f.Doc)
 	}
-	var list strings.Builder
-	formats.write(&list) // a Builder takes everything
 	c := &cobra.Command{
 		Use:   "export FILE --format FORMAT [--out FILE] [--from-step K] [--to-step K]",
-		Short: "Write a recorded run in a form that other tools read.",
-		Long: a.fill(`Write a recorded run, or a part of it, in a form that other tools read:
+		Short: "Convert a trace for other tools.",
+		Long: a.fill(`Convert a trace, or a range of its steps, to a format that other tools read:
 
-` + list.String() + `
-A log for ShiViz begins with the regular expression that ShiViz parses it with; where a file is uploaded, ShiViz takes it
-from there. A history has the values of operations, which a trace has not: so the plan in the trace is run again, and must
-be the same run in this build. A history without a part of its run may lack what its reads saw.`),
+` + formats.String() + `
+A ShiViz log begins with the regular expression that parses it, which ShiViz picks up from an uploaded file. A history
+needs the values of operations, which a trace does not store, so the trace's plan is rerun and must produce the same run
+in this build. The history of a range of steps may lack the writes that its reads observed.`),
 		Example: a.examples(
-			"run {scenario} --seed 7 --trace 7.trace", "records a run",
-			"export 7.trace --format perfetto --out 7.json", "to be opened at ui.perfetto.dev",
+			"run {scenario} --seed 7 --trace 7.trace", "record a trace",
+			"export 7.trace --format perfetto --out 7.json", "open it at ui.perfetto.dev",
 			"export 7.trace --format jepsen --out 7.edn", "the history of its clients",
-			"export 7.trace --format mermaid --from-step 40 --to-step 90", "a picture of a part"),
+			"export 7.trace --format mermaid --from-step 40 --to-step 90", "a sequence diagram of some steps"),
 	}
 	window := newWindow(c, "export")
-	format := newOption(c, "format", "FORMAT", "the form to write", named("format", export.Formats, formatName))
+	format := newOption(c, "format", "FORMAT", "the output format", named("format", export.Formats, formatName))
 	out := newOption(c, "out", "FILE", "write to this file, not to standard output", path)
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		switch {
 		case len(args) != 1:
 			return fmt.Errorf("export takes one file, not %d", len(args))
 		case !format.given:
-			return fmt.Errorf("export needs --format; there are %s", names(export.Formats, formatName))
+			return fmt.Errorf("export needs --format; choose one of %s", names(export.Formats, formatName))
 		}
 		file, err := trace.OpenFile(args[0])
 		if err != nil {

@@ -49,9 +49,9 @@ type commands struct {
 func (f *finding) list(again string) []report.Command {
 	c := f.Commands
 	plan := strings.TrimPrefix(c.Plan, again+" run ")
-	list := []report.Command{{For: "repeat it, with this build", Line: c.Seed}, {For: "repeat it, with any build", Line: c.Plan}}
+	list := []report.Command{{For: "reproduce with this build", Line: c.Seed}, {For: "reproduce with any build", Line: c.Plan}}
 	list = append(list, explaining(again, plan, f.plan)...)
-	return append(list, report.Command{For: "print it", Line: c.Trace}, report.Command{For: "open it", Line: c.view})
+	return append(list, report.Command{For: "print the trace", Line: c.Trace}, report.Command{For: "view the trace", Line: c.view})
 }
 
 // readPlan reads a plan from a file that holds one, or a finding.
@@ -73,11 +73,11 @@ func readPlan(file string) (nemesis.Plan, *finding, error) {
 	wrong := new(json.UnmarshalTypeError)
 	switch {
 	case errors.As(err, &wrong):
-		return nemesis.Plan{}, nil, fmt.Errorf("%s: %s: a finding has no %s there", file, strings.TrimPrefix(wrong.Field, "resultJSON."), wrong.Value)
+		return nemesis.Plan{}, nil, fmt.Errorf("%s: %s: a finding cannot have a JSON %s here", file, strings.TrimPrefix(wrong.Field, "resultJSON."), wrong.Value)
 	case err != nil:
 		return nemesis.Plan{}, nil, fmt.Errorf("%s: not a finding: %w", file, err)
 	case f.Format > findingFormat:
-		return nemesis.Plan{}, nil, fmt.Errorf("%s: finding: %d is newer than what this build reads, which is up to %d", file, f.Format, findingFormat)
+		return nemesis.Plan{}, nil, fmt.Errorf("%s: finding: %d is too new; this build reads formats up to %d", file, f.Format, findingFormat)
 	case probe.Plan == nil:
 		return nemesis.Plan{}, nil, fmt.Errorf("%s: plan: missing from this finding", file)
 	}
@@ -109,7 +109,7 @@ func (f *finding) compare(r *harness.Result) string {
 	if f == nil || r.Stopped || f.Hash == hashText(r.Hash) {
 		return ""
 	}
-	return fmt.Sprintf("  this is not the finding's own run, which had hash %s and was %s %s; it was made by %s, this is %s",
+	return fmt.Sprintf("  this run differs from the finding, which had hash %s and was %s %s; the finding is from build %s, and this is %s",
 		f.Hash, f.Verdict, f.Property, buildText(f.Build), buildText(trace.ThisBuild()))
 }
 
@@ -159,7 +159,7 @@ func openFolder(path string) (*folder, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("--findings: %w; write the path of a folder that files can be made in", err)
+		return nil, fmt.Errorf("--findings: %w; name a writable directory", err)
 	}
 	return d, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -41,7 +42,7 @@ func newSwitch(c *cobra.Command, usage string) *option[bool] { return newFlag(c,
 func newFlag(c *cobra.Command, name, usage string) *option[bool] {
 	o := newOption(c, name, "bool", usage, func(text string) (bool, error) {
 		if text != "true" && text != "false" {
-			return false, fmt.Errorf("%q is neither true nor false; leave it out", text)
+			return false, fmt.Errorf("%q is neither true nor false; omit the value", text)
 		}
 		return text == "true", nil
 	})
@@ -52,10 +53,10 @@ func newFlag(c *cobra.Command, name, usage string) *option[bool] {
 // Set implements pflag.Value, as do the methods below.
 func (o *option[T]) Set(text string) (err error) {
 	if o.given {
-		return &badFlag{fmt.Errorf("--%s is given twice", o.name)}
+		return &cmdline.FlagError{Err: fmt.Errorf("--%s is given twice", o.name)}
 	}
 	if o.value, err = o.parse(text); err != nil {
-		return &badFlag{fmt.Errorf("--%s: %w", o.name, err)}
+		return &cmdline.FlagError{Err: fmt.Errorf("--%s: %w", o.name, err)}
 	}
 	o.text, o.given = text, true
 	return nil
@@ -64,16 +65,10 @@ func (o *option[T]) Set(text string) (err error) {
 func (o *option[T]) String() string { return o.text }
 func (o *option[T]) Type() string   { return o.kind }
 
-// badFlag is an error of a flag's value that needs no more words around it.
-type badFlag struct{ err error }
-
-func (b *badFlag) Error() string { return b.err.Error() }
-func (b *badFlag) Unwrap() error { return b.err }
-
 // exclude refuses flags that contradict each other.
 func exclude(c *cobra.Command, one, other, why string) error {
 	if c.Flags().Changed(one) && c.Flags().Changed(other) {
-		return fmt.Errorf("--%s and --%s contradict each other: %s", one, other, why)
+		return fmt.Errorf("--%s and --%s cannot be combined: %s", one, other, why)
 	}
 	return nil
 }
@@ -88,13 +83,13 @@ type choice struct {
 
 // newChoice adds --seed, --nodes and --plan to a command that does something to a run: it runs, shrinks or explains it.
 func newChoice(c *cobra.Command, does, file string) *choice {
-	return &choice{c, newOption(c, "seed", "N", does+" the plan that this seed draws, from 1 on", oneSeed), newNodes(c),
+	return &choice{c, newOption(c, "seed", "N", does+" the plan generated from this seed (1 or more)", oneSeed), newNodes(c),
 		newOption(c, "plan", "FILE", does+" the plan in "+file, path)}
 }
 
 // check refuses to be told twice which run is meant.
 func (w *choice) check() error {
-	return cmp.Or(exclude(w.command, "seed", "plan", "a plan has its seed"), exclude(w.command, "nodes", "plan", "a plan has its nodes"))
+	return cmp.Or(exclude(w.command, "seed", "plan", "a plan includes its seed"), exclude(w.command, "nodes", "plan", "a plan fixes the number of nodes"))
 }
 
 // named reads the name of one of a list; the error says what there are.
@@ -105,7 +100,7 @@ func named[T any](what string, list []T, name func(T) string) func(text string) 
 				return one, nil
 			}
 		}
-		return none, fmt.Errorf("%q is no %s; there are %s", text, what, names(list, name))
+		return none, fmt.Errorf("unknown %s %q; choose one of %s", what, text, names(list, name))
 	}
 }
 
@@ -119,7 +114,7 @@ func names[T any](list []T, name func(T) string) string {
 
 // newNodes adds --nodes to a command that draws plans. sized puts what it says behind the names of scenarios.
 func newNodes(c *cobra.Command) (sized func(names []string) []string) {
-	o := newOption(c, "nodes", "N", "have so many nodes in the cluster, whatever the seed draws; as NAME@N has", number(1, nemesis.MaxNodes))
+	o := newOption(c, "nodes", "N", "use a cluster of N nodes for every seed; the same as NAME@N", number(1, nemesis.MaxNodes))
 	return func(names []string) []string {
 		list := slices.Clone(names)
 		for i := range list {
@@ -144,9 +139,9 @@ func oneSeed(text string) (uint64, error) {
 	rs, err := seeds.Parse(text)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("%q is not a seed; write a decimal number from 1 on, such as 77", text)
+		return 0, fmt.Errorf("%q is not a seed; use a positive decimal number, such as 77", text)
 	case rs.Len() > 1:
-		return 0, fmt.Errorf("%s are %d seeds; write one, or use sweep --seeds", text, rs.Len())
+		return 0, fmt.Errorf("%s names %d seeds; give one, or use sweep --seeds", text, rs.Len())
 	}
 	return rs[0].First, nil
 }
@@ -154,7 +149,7 @@ func oneSeed(text string) (uint64, error) {
 func stepNumber(text string) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%q is not a step; write a number from 1 on", text)
+		return 0, fmt.Errorf("%q is not a step; use a positive number", text)
 	}
 	return n, nil
 }
@@ -162,7 +157,7 @@ func stepNumber(text string) (uint64, error) {
 func workerCount(text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > maxWorkers {
-		return 0, fmt.Errorf("%q is not a number of workers; write one from 1 to %d, or leave it out for one per core", text, maxWorkers)
+		return 0, fmt.Errorf("%q is not a number of workers; use 1 to %d, or omit the flag for one per core", text, maxWorkers)
 	}
 	return n, nil
 }
@@ -173,14 +168,14 @@ const maxWorkers = 4096
 func span(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d <= 0 {
-		return 0, fmt.Errorf("%q is not a time to sweep for; write a positive one with its unit, such as 90s or 10m", text)
+		return 0, fmt.Errorf("%q is not a positive duration; use a number with a unit, such as 90s or 10m", text)
 	}
 	return d, nil
 }
 
 func path(text string) (string, error) {
 	if text == "" {
-		return "", errors.New("the path is empty; write one")
+		return "", errors.New("the path is empty")
 	}
 	return text, nil
 }
@@ -190,7 +185,7 @@ var commit = regexp.MustCompile(`^[0-9a-fA-F]{4,64}$`)
 
 func commitID(text string) (string, error) {
 	if !commit.MatchString(text) {
-		return "", fmt.Errorf("%q is not the id of a commit, 4 to 64 hexadecimal digits; write one, such as $(git rev-parse HEAD)", text)
+		return "", fmt.Errorf("%q is not a commit hash; use 4 to 64 hexadecimal digits, such as $(git rev-parse HEAD)", text)
 	}
 	return text, nil
 }
@@ -198,7 +193,7 @@ func commitID(text string) (string, error) {
 func expression(text string) (*regexp.Regexp, error) {
 	re, err := regexp.Compile(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w; write a regular expression, such as linearizable", err)
+		return nil, fmt.Errorf("%w; use a regular expression, such as linearizable", err)
 	}
 	return re, nil
 }
@@ -206,7 +201,7 @@ func expression(text string) (*regexp.Regexp, error) {
 // nodeName is a node as traces show it: "n3", "c1", or "-" for the world.
 func nodeName(text string) (string, error) {
 	if text == "" {
-		return "", errors.New(`the node is empty; write its name as the trace shows it, such as n1, or "-" for the world`)
+		return "", errors.New(`the node name is empty; use a name from the trace, such as n1, or "-" for the simulator`)
 	}
 	if n, err := strconv.ParseUint(text, 10, 31); err == nil && n > 0 {
 		return sim.NodeID(n).String(), nil

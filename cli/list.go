@@ -6,14 +6,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 )
 
 func (a *app) listCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list [--json]",
 		Short: "List the scenarios.",
-		Long: `List the scenarios, by name. A demonstration is expected to show the anomaly it names; all others are expected to
-hold all their properties.`,
+		Long: `List the scenarios by name. A demonstration is broken on purpose and must violate the property that it names. All
+other scenarios must satisfy all of their properties.`,
 		Example: a.examples("list", "", "list --json", ""),
 		Args:    noArguments,
 	}
@@ -22,11 +23,11 @@ hold all their properties.`,
 		if asJSON.value {
 			return a.printJSON(listed(a.registry))
 		}
-		var t table
+		var t cmdline.Table
 		for _, s := range a.registry.All() {
-			t.add(s.Name, s.Doc)
+			t.Add(s.Name, s.Doc)
 		}
-		return t.write(a.stdout)
+		return t.Write(a.stdout)
 	}
 	return c
 }
@@ -57,7 +58,7 @@ func listed(r *harness.Registry) []scenarioJSON {
 
 func noArguments(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return fmt.Errorf("%s takes no argument, so %q is too much", c.Name(), args[0])
+		return fmt.Errorf("%s takes no arguments, got %q", c.Name(), args[0])
 	}
 	return nil
 }

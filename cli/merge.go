@@ -16,31 +16,29 @@ import (
 
 func (a *app) mergeCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "merge FILE… [--partial] [--findings DIR] [--tally FILE] [--json]",
-		Short: "Make one sweep of several, whoever ran them.",
-		Long: `Sum up what several sweeps have kept by --tally, such as the parts of a sweep that ran on many machines. It prints what one sweep
-over all their seeds would, but for times: medians, properties and coverage are those of all seeds. All files must be of this
-build and of the same version of a real program, and no seed may be in two of them.
+		Use:   "merge FILE… [--partial] [--findings DIR] [--tally FILE] [--junit FILE] [-v] [--json]",
+		Short: "Combine the results of several sweeps.",
+		Long: `Combine files written by sweep --tally, such as the parts of a sweep that ran on several machines. Apart from timings, the
+output is that of a single sweep over all the seeds, including medians, properties and coverage. All files must come from
+this build and from the same version of any real program, and no seed may appear in two of them.
 
-Each file records the sweep that it belongs to. If a part of one is missing or was interrupted, merge names it and exits
-with 2; --partial merges what there is. Complete sweeps of different seeds or scenarios can always be merged.
+Each file records the sweep that it belongs to. If a part is missing or was interrupted, merge names it and exits with 2;
+--partial merges the available parts anyway. Complete sweeps of different seeds or scenarios can always be merged.
 
-What was found is run again here, shown and kept, as sweep does it.`,
+Findings are rerun on this machine, then printed and saved as in a sweep.`,
 		Example: a.examples(
 			"sweep {scenario} --part 1/2 --tally 1.json", "on one machine",
 			"sweep {scenario} --part 2/2 --tally 2.json", "and on another",
-			"merge 1.json 2.json", "both as one",
-			"merge 1.json --partial", "one of them alone"),
+			"merge 1.json 2.json", "combine both",
+			"merge 1.json --partial", "summarize one part"),
 	}
-	where := newOption(c, "findings", "DIR", `keep findings in this folder; "findings" unless given`, path)
-	tally := newOption(c, "tally", "FILE", "keep all in one file, to be merged with others", path)
+	output := newOutputFlags(c)
 	partial := newFlag(c, "partial", "merge even if parts of a sweep are missing")
-	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return errors.New("name the files that sweep --tally has written")
+			return errors.New("name the files written by sweep --tally")
 		}
-		all, err := a.merge(args)
+		all, err := a.mergeFiles(args)
 		if err != nil {
 			return err
 		}
@@ -50,36 +48,20 @@ What was found is run again here, shown and kept, as sweep does it.`,
 		} else if len(missing) > 0 {
 			return fmt.Errorf("missing: %s; name the files of all parts, or merge only these with --partial", text)
 		}
-		s := sweep{app: a, seeds: seeds.Ranges{}, merged: len(args), dir: "findings"}
-		if where.given {
-			s.dir = where.value
-		}
-		if err := s.tell(all); err != nil {
+		s := sweep{app: a, seeds: seeds.Ranges{}, merged: args}
+		if err := output.prepare(&s, args...); err != nil {
 			return err
 		}
-		show := s.print
-		if asJSON.value {
-			show = func() error { return a.printJSON(mergeJSON{s.json(), missing}) }
-		}
-		if err := show(); err != nil {
+		if err := s.confirmMerged(all); err != nil {
 			return err
 		}
-		if tally.given {
-			s.keep(tally.value, all.Sweeps...)
-		}
-		return s.folder.err
+		return output.report(&s, missing, all.Sweeps...)
 	}
 	return c
 }
 
-// mergeJSON is a merged sweep as JSON.
-type mergeJSON struct {
-	sweepJSON
-	Missing []string `json:"missing,omitempty"` // what --partial has excused
-}
-
-// merge reads files of results.
-func (a *app) merge(files []string) (*results.Results, error) {
+// mergeFiles reads and combines tally files.
+func (a *app) mergeFiles(files []string) (*results.Results, error) {
 	all := &results.Results{Build: harness.ThisBuild()}
 	for _, file := range files {
 		data, err := os.ReadFile(file)
@@ -89,7 +71,7 @@ func (a *app) merge(files []string) (*results.Results, error) {
 		some, err := results.Read(data, all.Build, a.registry.Find)
 		for i := 0; err == nil && i < len(some.Parts); i++ {
 			if err = all.Add(some.Parts[i]); err != nil {
-				err = fmt.Errorf("%w: an earlier file has them too; name each part once", err)
+				err = fmt.Errorf("%w: an earlier file also contains them; name each part once", err)
 			}
 		}
 		if err != nil {
@@ -102,8 +84,8 @@ func (a *app) merge(files []string) (*results.Results, error) {
 	return all, nil
 }
 
-// tell repeats what others have found, and judges the whole.
-func (s *sweep) tell(all *results.Results) (err error) {
+// confirmMerged reruns the findings of merged results, and sets the exit code.
+func (s *sweep) confirmMerged(all *results.Results) (err error) {
 	if s.folder, err = openFolder(s.dir); err != nil {
 		return err
 	}
@@ -130,8 +112,8 @@ func (s *sweep) tell(all *results.Results) (err error) {
 	return nil
 }
 
-// keep writes what came of the seeds into a file, with the sweeps that they are part of.
-func (s *sweep) keep(file string, wholes ...results.Sweep) {
+// writeTally saves the results, with the sweeps that they are part of.
+func (s *sweep) writeTally(file string, wholes ...results.Sweep) {
 	all := results.Results{Build: harness.ThisBuild()}
 	for _, whole := range wholes {
 		all.Expect(whole)
@@ -152,20 +134,20 @@ func (s *sweep) keep(file string, wholes ...results.Sweep) {
 // fraction is the k-th of n parts.
 type fraction struct{ k, n uint64 }
 
-func partOf(text string) (f fraction, err error) {
+func parsePart(text string) (f fraction, err error) {
 	k, n, _ := strings.Cut(text, "/")
 	f.k, err = strconv.ParseUint(k, 10, 64)
 	if err == nil {
 		f.n, err = strconv.ParseUint(n, 10, 64)
 	}
 	if err != nil || f.k < 1 || f.k > f.n || f.n > results.MaxParts {
-		return f, fmt.Errorf("%q is no part; write which one of how many, such as 3/16", text)
+		return f, fmt.Errorf("%q is not a part; use K/N for the K-th of N parts, such as 3/16", text)
 	}
 	return f, nil
 }
 
-// whole describes the sweep before take has narrowed it to one of so many parts; 0 means that it is not split.
-func (s *sweep) whole(parts uint64) results.Sweep {
+// describeWhole describes the sweep before selectPart has narrowed it to one of so many parts; 0 means that it is not split.
+func (s *sweep) describeWhole(parts uint64) results.Sweep {
 	w := results.Sweep{Seeds: s.seeds.String(), Parts: max(parts, 1)}
 	if s.seeds == nil {
 		w.First = s.first
@@ -176,14 +158,14 @@ func (s *sweep) whole(parts uint64) results.Sweep {
 	return w
 }
 
-// take leaves a sweep one part of its seeds.
-func (s *sweep) take(f fraction) error {
+// selectPart narrows a sweep to one part of its seeds.
+func (s *sweep) selectPart(f fraction) error {
 	if s.seeds == nil {
 		s.first = results.FirstOfPart(s.first, f.k)
 		return nil
 	}
 	if s.seeds.Len() < f.n {
-		return fmt.Errorf("--part: %d seeds have no %d parts", s.seeds.Len(), f.n)
+		return fmt.Errorf("--part: %d seeds cannot be split into %d parts", s.seeds.Len(), f.n)
 	}
 	s.seeds = s.seeds.Part(f.k, f.n)
 	return nil

@@ -8,17 +8,16 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/signal"
 	"runtime"
 	"runtime/debug"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/mutants"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -29,34 +28,35 @@ const leastRanges = 5
 func (a *app) mutantsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "mutants [MODEL|NAME…] [--ranges N] [--seeds N] [--shrink N] [--workers N] [--write FILE] [--mixes] [--json]",
-		Short: "Plant known mistakes in the models, and count the seeds until each is found.",
-		Long: `Plant known mistakes in the models, one at a time, and count the seeds until a sweep finds each. This tests the
-testbed: a mistake that is not found, or not by a property that it names, is shown, and a failure.
+		Short: "Inject known bugs into the models and count the seeds needed to find each.",
+		Long: `Inject known bugs into the models, one at a time, and count the seeds that a sweep needs to find each. This tests the
+testbed: the command fails if a bug goes undetected, or is detected only by a property that its mutant does not name.
 
-A mutant is a file mutants/NAME.txtar beside a package of the module, in its root or in models: what it is, its source,
-the properties that may catch it, a scenario, old lines and new ones. Names may be patterns, such as 'raft/vote-*'.
+A mutant is a file mutants/NAME.txtar in the module's root, in a top-level package or in a package under models. It holds
+a description, a source, the properties that may catch it, a scenario, and the old and new lines. Names may be patterns,
+such as 'raft/vote-*'.
 
-Each mutant is looked for in several ranges of seeds, each of which is swept until the first find. The median over ranges
-counts, where a range without a find counts as more than all others; one whose median is above ` + strconv.Itoa(mutants.HardSeeds) + ` is hard. The first
-find is shrunk. The models as they are, called none, must be clean over the same seeds.
+Each mutant is swept in several ranges of seeds, each up to its first detection. The result is the median over the ranges,
+where a range without a detection counts as the longest. A mutant whose median exceeds ` + strconv.Itoa(mutants.HardSeeds) + ` is called hard. The first
+detection is shrunk. The unmodified models, listed as "none", must pass the same seeds.
 
-The go command builds the program from its source, with the mutant's lines in place of the original ones: this works in
-the module's folder only, and changes nothing there.
+The go command rebuilds this program with each mutant's lines as an overlay, so run the command in the module's directory.
+No source file is changed.
 
-Exit codes: 0 all are found as they should be; 1 some are not; 2 lines that a mutant is to replace are not there just
-once, or it does not compile; 130 interrupted.`,
+Exit codes: 0 all mutants were found as expected; 1 some were not; 2 a mutant's old lines do not occur exactly once, or
+it does not compile; 130 interrupted.`,
 		Example: a.examples(
-			"mutants raft/figure8", "one",
-			"mutants raft wal", "those of two models",
-			"mutants --write docs/mutants.md", "all, as a page",
-			"mutants raft --write docs/mutants.md", "those of one model, on that page",
-			"mutants --mixes --write swarm-mixes.md", "how good swarms are, as a page"),
+			"mutants raft/figure8", "one mutant",
+			"mutants raft wal", "the mutants of two models",
+			"mutants --write mutants.md", "all mutants, with a Markdown report",
+			"mutants raft --write mutants.md", "update one model's rows in that report",
+			"mutants --mixes --write swarm-mixes.md", "compare swarm testing with other fault mixes"),
 	}
-	ranges := newOption(c, "ranges", "N", fmt.Sprintf("look for each in so many ranges of seeds; %d unless given", leastRanges), number(1, 1000))
-	seeds := newOption(c, "seeds", "N", "give a range up after so many seeds; 5000 unless given", number(1, 1_000_000))
-	shrink := newOption(c, "shrink", "N", "shrink the first find in at most so many runs, 0 for not at all; 1000 unless given", number(0, 1_000_000))
-	workers := newOption(c, "workers", "N", "runs at once; one per core unless given", workerCount)
-	page := newOption(c, "write", "FILE", "write what came of them to this file, as a page; rows of mutants that are not named stay", path)
+	ranges := newOption(c, "ranges", "N", fmt.Sprintf("sweep this many ranges of seeds per mutant (default %d)", leastRanges), number(1, 1000))
+	seeds := newOption(c, "seeds", "N", "give up on a range after this many seeds (default 5000)", number(1, 1_000_000))
+	shrink := newOption(c, "shrink", "N", "shrink the first detection in at most this many runs; 0 disables shrinking (default 1000)", number(0, 1_000_000))
+	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
+	page := newOption(c, "write", "FILE", "write a Markdown report to this file, keeping the rows of mutants that are not named", path)
 	mixes := c.Flags().Bool("mixes", false, "compare the swarm with other mixes of faults")
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, patterns []string) error {
@@ -72,11 +72,11 @@ once, or it does not compile; 130 interrupted.`,
 		}
 		switch {
 		case *mixes && shrink.given:
-			return errors.New("--mixes does not go with --shrink: nothing is shrunk")
+			return errors.New("--mixes and --shrink cannot be combined: a comparison shrinks nothing")
 		case *mixes:
 			return a.compareMixes(b, patterns, page.value, asJSON.value)
 		case page.given && b.Ranges < leastRanges:
-			return fmt.Errorf("--write is for medians over at least %d ranges, not of %d", leastRanges, b.Ranges)
+			return fmt.Errorf("--write needs medians over at least %d ranges, not %d", leastRanges, b.Ranges)
 		}
 		return a.runMutants(b, patterns, page.value, asJSON.value)
 	}
@@ -84,7 +84,7 @@ once, or it does not compile; 130 interrupted.`,
 }
 
 func (a *app) runMutants(b *mutants.Bench, patterns []string, page string, asJSON bool) error {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptContext()
 	defer stop()
 	list, err := plantable(ctx, b, patterns)
 	if err != nil {
@@ -118,7 +118,7 @@ func (a *app) runMutants(b *mutants.Bench, patterns []string, page string, asJSO
 	case len(broken) > 0:
 		return errors.New(strings.Join(broken, "; "))
 	case ctx.Err() != nil:
-		fmt.Fprintf(a.stderr, "%s: interrupted: this is what there is until then\n", a.name)
+		fmt.Fprintf(a.stderr, "%s: interrupted: these are the results so far\n", a.name)
 		if a.code == exitExpected {
 			a.escalate(exitInterrupted)
 		}
@@ -149,7 +149,7 @@ func writeMutants(b *mutants.Bench, r *mutants.Report, file string, some bool) e
 
 // compareMixes prints, or writes, how soon the mutants are found with each mix.
 func (a *app) compareMixes(b *mutants.Bench, patterns []string, page string, asJSON bool) error {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptContext()
 	defer stop()
 	list, err := plantable(ctx, b, patterns)
 	if err != nil {
@@ -165,12 +165,12 @@ func (a *app) compareMixes(b *mutants.Bench, patterns []string, page string, asJ
 	if asJSON {
 		err = a.printJSON(report)
 	} else {
-		t := table{right: len(mutants.MixColumns) - 1}
-		t.add(mutants.MixColumns...)
+		t := cmdline.Table{Right: len(mutants.MixColumns) - 1}
+		t.Add(mutants.MixColumns...)
 		for _, c := range all {
-			t.add(c.Row()...)
+			t.Add(c.Row()...)
 		}
-		if err = t.write(a.stdout); err == nil {
+		if err = t.Write(a.stdout); err == nil {
 			for _, against := range report.Against {
 				fmt.Fprintf(a.stdout, "\n%s.\n", against)
 			}
@@ -185,7 +185,7 @@ func (a *app) compareMixes(b *mutants.Bench, patterns []string, page string, asJ
 	case err != nil:
 		return err
 	case ctx.Err() != nil:
-		fmt.Fprintf(a.stderr, "%s: interrupted: this is what there is until then\n", a.name)
+		fmt.Fprintf(a.stderr, "%s: interrupted: these are the results so far\n", a.name)
 		a.escalate(exitInterrupted)
 	case page != "":
 		return trace.WriteFile(page, report.WritePage)
@@ -218,12 +218,12 @@ func plantable(ctx context.Context, b *mutants.Bench, patterns []string) ([]*mut
 }
 
 func (a *app) printMutants(r *mutants.Report) error {
-	t := table{right: mutants.Numbers}
-	t.add(mutants.Columns...)
+	t := cmdline.Table{Right: mutants.Numbers}
+	t.Add(mutants.Columns...)
 	for _, o := range r.Outcomes {
-		t.add(o.Row()...)
+		t.Add(o.Row()...)
 	}
-	if err := t.write(a.stdout); err != nil {
+	if err := t.Write(a.stdout); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(a.stdout, "\n%s\n", r.Summary)

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -22,8 +23,8 @@ const (
 	oftenEnough = 5         // times that a violation came, from which on it tells something that it did not come without a fault
 )
 
-// tryChances counts how often the violation comes with other chances, with all faults and without each that made it go away.
-func (d *differ) tryChances(all *eachJSON, t *table) {
+// tryOtherSeeds counts how often the violation occurs with other root seeds, with all faults and without each that made it go away.
+func (d *differ) tryOtherSeeds(all *eachJSON, t *cmdline.Table) {
 	if all.Needed == 0 {
 		return
 	}
@@ -33,22 +34,22 @@ func (d *differ) tryChances(all *eachJSON, t *table) {
 			longest = max(longest, one.Steps)
 		}
 	}
-	all.Chances = chancesOf(all.Needed+1, longest)
+	all.Chances = countTrials(all.Needed+1, longest)
 	plan := d.runner.plan
-	all.Came = d.comes(plan, all.Property, all.Chances)
+	all.Came = d.countViolations(plan, all.Property, all.Chances)
 	for i := range all.Without {
 		one := &all.Without[i]
 		if one.sideJSON == nil || one.Property == all.Property {
 			continue
 		}
-		came := d.comes(without(plan, one.Number-1), all.Property, all.Chances)
+		came := d.countViolations(removeFault(plan, one.Number-1), all.Property, all.Chances)
 		one.Came = &came
-		t.rows[i] = append(t.rows[i], fmt.Sprintf("%d of %d", came, all.Chances))
+		t.Rows[i] = append(t.Rows[i], fmt.Sprintf("%d of %d", came, all.Chances))
 	}
 }
 
-// chancesOf is how many chances each of some plans gets, by the steps of their longest run.
-func chancesOf(plans int, steps uint64) int {
+// countTrials is how many chances each of some plans gets, by the steps of their longest run.
+func countTrials(plans int, steps uint64) int {
 	return min(mostChances, max(fewChances, chanceSteps/(plans*int(max(steps, 1)))))
 }
 
@@ -59,21 +60,21 @@ type chancesJSON struct {
 	Without int `json:"without"`
 }
 
-func itOrThem(n int) string {
+func pronounFor(n int) string {
 	if n == 1 {
 		return "it"
 	}
 	return "them"
 }
 
-// without is a plan less the fault at a place.
-func without(p nemesis.Plan, i int) nemesis.Plan {
+// removeFault returns the plan without its i-th fault.
+func removeFault(p nemesis.Plan, i int) nemesis.Plan {
 	p.Faults = slices.Delete(slices.Clone(p.Faults), i, i+1)
 	return p
 }
 
-// comes counts the root seeds, from 1 on, with which a plan violates a property.
-func (d *differ) comes(p nemesis.Plan, property string, chances int) int {
+// countViolations counts the root seeds, from 1 on, with which a plan violates a property.
+func (d *differ) countViolations(p nemesis.Plan, property string, chances int) int {
 	var next, came atomic.Int64
 	var workers sync.WaitGroup
 	for range min(runtime.GOMAXPROCS(0), chances) {
@@ -91,17 +92,17 @@ func (d *differ) comes(p nemesis.Plan, property string, chances int) int {
 	return int(came.Load())
 }
 
-// head is that of the table of what came of a run without each of its faults.
-func (e *eachJSON) head() []string {
-	head := []string{"without", "", "", "differs from", "and is"}
+// tableHeader heads the table of runs that each lack one fault.
+func (e *eachJSON) tableHeader() []string {
+	head := []string{"without", "", "", "diverges at", "verdict"}
 	if e.Chances > 0 {
-		head = append(head, "and violates the same with other chances")
+		head = append(head, "same violation with other seeds")
 	}
 	return head
 }
 
-// needs says how many of a plan's faults the violation needs.
-func (e *eachJSON) needs(of int) string {
+// describeNecessity says how many of a plan's faults the violation needs.
+func (e *eachJSON) describeNecessity(of int) string {
 	needed := 0
 	for _, one := range e.Without {
 		if one.Came != nil && *one.Came == 0 {
@@ -112,14 +113,14 @@ func (e *eachJSON) needs(of int) string {
 	if of > 1 {
 		faults = "all " + strconv.Itoa(of) + " faults"
 	}
-	with := fmt.Sprintf("with %s it came in %d of %d runs with other chances", faults, e.Came, e.Chances)
+	with := fmt.Sprintf("with %s it occurred in %d of %d runs with other seeds", faults, e.Came, e.Chances)
 	switch {
 	case e.Needed == 0 && of == 1:
-		return "the violation does not need the fault: it is there without it"
+		return "the violation does not need the fault: it also occurs without it"
 	case e.Needed == 0:
-		return fmt.Sprintf("the violation needs none of the %d faults: it is there without any one of them", of)
+		return fmt.Sprintf("the violation needs none of the %d faults: it also occurs without any one of them", of)
 	case e.Came < oftenEnough:
-		return "what the violation needs cannot be told: " + with
+		return "the violation is too rare to tell which faults it needs: " + with
 	case needed == 0 && of == 1:
 		return "the violation does not need the fault: " + with + ", and without it, too"
 	case needed == 0:

@@ -12,18 +12,19 @@ import (
 func (a *app) planCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "plan SCENARIO --seed N [--nodes N] [--json]",
-		Short: "Print what a seed will do.",
-		Long: a.fill(`Print the plan of a seed: the cluster, its links and disks, the faults and when they strike, and what clients do. The
-JSON form is what "{me} run --plan" reads; edit it at will. It outlives the build, which the seed does not.`),
+		Short: "Print the cluster, faults and workload of a seed.",
+		Long: a.fill(`Print the plan of a seed: the cluster, its links and disks, the fault schedule and the client operations. You can edit
+the JSON form and run it with "{me} run --plan". A saved plan stays valid in later builds, where the same seed may
+generate a different one.`),
 		Example: a.examples(
 			"plan {scenario} --seed 7", "",
-			"plan {scenario} --seed 7 --json > 7.json", "a plan to edit",
-			"run --plan 7.json", "runs it"),
+			"plan {scenario} --seed 7 --json > 7.json", "save the plan for editing",
+			"run --plan 7.json", "run the edited plan"),
 		ValidArgsFunction: a.completeScenarios,
 	}
-	seed := newOption(c, "seed", "N", "the seed, from 1 on", oneSeed)
+	seed := newOption(c, "seed", "N", "the seed (1 or more)", oneSeed)
 	sized := newNodes(c)
-	asJSON := newSwitch(c, "print JSON: the plan as run --plan reads it")
+	asJSON := newSwitch(c, "print JSON: the plan in the format of run --plan")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		s, err := a.scenario(sized(args))
 		switch {

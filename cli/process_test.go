@@ -49,7 +49,7 @@ func TestOutsideModule(t *testing.T) {
 	require.Regexp(t, `ping/pong +200 .*as expected`, out)
 	out, code = command("run", "ping/pong", "--seed", "7", "--until-step", "5")
 	require.Zero(t, code, out)
-	require.Contains(t, out, "nothing violated so far")
+	require.Contains(t, out, "no violation so far")
 }
 
 // outsideModule writes a module with one package, a command line over one scenario.
@@ -136,7 +136,7 @@ func TestInterrupted(t *testing.T) {
 			code := cli.Run([]string{"sweep", "--for", "1h"}, &stdout, &stderr, harness.NewRegistry(s))
 			require.Equal(t, map[string]int{"good": 130, "six": 1}[name], code, "stdout:\n%s\nstderr:\n%s", &stdout, &stderr)
 			require.Regexp(t, "(?m)^"+s.Name+" +[1-9]", stdout.String())
-			require.Contains(t, stdout.String(), "\ninterrupted: this is what there is until then\n")
+			require.Contains(t, stdout.String(), "\ninterrupted: these are the results so far\n")
 			require.Empty(t, stderr.String())
 		})
 	}
@@ -249,7 +249,7 @@ func TestShrinkInterrupted(t *testing.T) {
 	var stdout, stderr bytes.Buffer
 	code := cli.Run([]string{"shrink", "toy/busy", "--seed", "3", "--out", "small.json"}, &stdout, &stderr, harness.NewRegistry(s))
 	require.Zero(t, code, "stdout:\n%s\nstderr:\n%s", &stdout, &stderr)
-	require.Contains(t, stdout.String(), "\n  interrupted: this is what there is until then\n")
+	require.Contains(t, stdout.String(), "\n  interrupted: this is the smallest plan so far\n")
 	code, _, errors := run("run", "--plan", "small.json")
 	require.Equal(t, 1, code, errors)
 }
@@ -275,9 +275,13 @@ func (full) Write([]byte) (int, error) { return 0, errors.New("no space") }
 func TestCatalogue(t *testing.T) {
 	t.Chdir(t.TempDir())
 	var stdout, stderr bytes.Buffer
-	code := cli.Run([]string{"sweep", "--seeds", "1"}, &stdout, &stderr, scenarios.Catalogue())
+	code := cli.Run([]string{"sweep", "--seeds", "1", "-v"}, &stdout, &stderr, scenarios.Catalogue())
 	require.Zero(t, code, "stdout:\n%s\nstderr:\n%s", &stdout, &stderr)
 	for _, s := range scenarios.Catalogue().All() {
 		require.Regexp(t, "(?m)^"+s.Name+" +1 .*(as expected|anomaly)", stdout.String())
 	}
+
+	stdout.Reset()
+	require.Zero(t, cli.Run([]string{"sweep", "--for", "1ns"}, &stdout, &stderr, scenarios.Catalogue()), &stdout)
+	require.LessOrEqual(t, strings.Count(stdout.String(), "\n"), 35, "40 lines must also hold the progress lines and warnings of 45 s:\n%s", &stdout)
 }

@@ -221,5 +221,5 @@ func TestExplainValue(t *testing.T) {
 	require.Zero(t, cli.Run([]string{"explain", file, "--value", "#3"}, &out, &stderr, registry), stderr.String())
 	require.Equal(t, told, out.String())
 	require.Equal(t, 2, cli.Run([]string{"explain", file, "--value", "nowhere"}, &out, &stderr, registry))
-	require.Contains(t, stderr.String(), "no step has nowhere; write a word as the trace command prints it")
+	require.Contains(t, stderr.String(), "no step mentions nowhere; spell the value as the trace command prints it")
 }

@@ -28,26 +28,27 @@ import (
 func (a *app) runCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run SCENARIO --seed N [--nodes N] | --plan FILE|DIR [--until-step K] [--trace FILE] [--report FILE] [--json]",
-		Short: "Run one seed or plan, or a folder of plans, and judge it.",
-		Long: `Run one seed, or a plan from a file, and judge it. A run that fails is run again twice, recorded and deeply hashed: if
-the runs are the same, the failure is shown with the steps that led there, and else a determinism failure is.
+		Short: "Run and check one seed, one plan or a directory of plans.",
+		Long: `Run one seed, or a plan from a file, and check its properties. A failing run is rerun twice, with a trace and a hash of
+all state. If the runs are identical, the failure is printed with the steps that led to it; otherwise a determinism
+failure is reported.
 
-A plan file names its scenario, so SCENARIO may be left out. It is what "plan --json" prints, perhaps edited, or a
-finding of a sweep, or what shrink keeps. Of a folder all files *.json are run, in order of their names, and summed up. A
-plan of another build may mean another run than it did there, so that is said.`,
+A plan file names its scenario, so SCENARIO is optional. The file may come from "plan --json", possibly edited, from a
+sweep's findings or from shrink. Given a directory, run executes all its *.json files in order of name and summarizes
+them. A plan from another build may produce a different run, so it gets a warning.`,
 		Example: a.examples(
 			"run {scenario} --seed 7", "",
-			"run {scenario} --seed 7 --until-step 1893", "stop there, and show what led there",
-			"run {scenario} --seed 7 --trace 7.trace", "record it, to be read with the trace command",
-			"run {scenario} --seed 7 --report 7.html", "show it, as a page for a browser",
-			"run --plan findings/some-finding.json", "repeat a finding of a sweep",
-			"run --plan testdata/seedbed/TestKV", "all plans of a corpus"),
+			"run {scenario} --seed 7 --until-step 1893", "stop at that step and print the steps before it",
+			"run {scenario} --seed 7 --trace 7.trace", "record a trace, for the trace command",
+			"run {scenario} --seed 7 --report 7.html", "write an HTML report",
+			"run --plan findings/some-finding.json", "reproduce a sweep's finding",
+			"run --plan testdata/seedbed/TestKV", "run every plan in a corpus"),
 		ValidArgsFunction: a.completeScenarios,
 	}
-	which := newChoice(c, "run", "this file, or all in this folder")
-	until := newOption(c, "until-step", "K", "stop once this step is made, with what else its handler did; the verdict is of what was seen", stepNumber)
-	record := newOption(c, "trace", "FILE", "record the run in this file", path)
-	page := newOption(c, "report", "FILE", "show the run in this file, as a page for a browser", path)
+	which := newChoice(c, "run", "this file, or every plan in this directory")
+	until := newOption(c, "until-step", "K", "stop after this step and its handler's other effects, and check the run so far", stepNumber)
+	record := newOption(c, "trace", "FILE", "record a trace in this file", path)
+	page := newOption(c, "report", "FILE", "write an HTML report to this file", path)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := which.check(); err != nil {
@@ -56,7 +57,7 @@ plan of another build may mean another run than it did there, so that is said.`,
 		if plan := which.plan; plan.given && isFolder(plan.value) {
 			for _, flag := range []string{until.name, record.name, page.name} {
 				if c.Flags().Changed(flag) {
-					return fmt.Errorf("--%s is about one run, and %s is a folder; write the path of a plan", flag, plan.value)
+					return fmt.Errorf("--%s applies to a single run, but %s is a directory; name a plan file", flag, plan.value)
 				}
 			}
 			return a.runCorpus(args, plan.value, asJSON.value)
@@ -101,7 +102,7 @@ func (r *runner) from(which *choice, args []string) error {
 	}
 	switch {
 	case plan.given && isFolder(plan.value):
-		return fmt.Errorf("%s takes one plan, and %s is a folder; write the path of a plan in it", command, plan.value)
+		return fmt.Errorf("%s takes one plan, but %s is a directory; name a plan file in it", command, plan.value)
 	case plan.given:
 		return r.fromFile(args, plan.value)
 	case which.seed.given:
@@ -158,7 +159,7 @@ func (r *runner) findScenario(file string) (err error) {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 	case r.plan.Scenario != r.scenario.Name:
-		return fmt.Errorf("%s is a plan of %s, not of %s; leave the name out, or write that of the plan", file, r.plan.Scenario, r.scenario.Name)
+		return fmt.Errorf("%s is a plan of %s, not of %s; omit the scenario name", file, r.plan.Scenario, r.scenario.Name)
 	}
 	if err := r.scenario.Check(r.plan); err != nil {
 		return fmt.Errorf("%s: %w", file, err)
@@ -194,7 +195,7 @@ func (r *runner) run() error {
 	if r.page != "" && r.trace != "" {
 		switch trace := filepath.Clean(r.trace); trace {
 		case filepath.Clean(r.page), filepath.Clean(beside):
-			return fmt.Errorf("--trace: %s is where --report writes a page; write the path of another file", r.trace)
+			return fmt.Errorf("--trace: %s would be overwritten by --report; choose another path", r.trace)
 		}
 	}
 	switch {
@@ -256,17 +257,20 @@ func writable(flag, file, source, path string) error {
 		return nil // not there; if it cannot be made, making it tells why
 	}
 	if !info.Mode().IsRegular() {
-		return fmt.Errorf("--%s: %s is not a regular file; write the path of a new one", flag, file)
+		return fmt.Errorf("--%s: %s is not a regular file; choose another path", flag, file)
 	}
 	if read, err := os.Stat(path); err == nil && os.SameFile(read, info) {
-		return fmt.Errorf("--%s: %s is the %s's own file; write the path of another", flag, file, source)
+		return fmt.Errorf("--%s: %s would overwrite the %s; choose another path", flag, file, source)
 	}
 	return nil
 }
 
 // writeFile writes a file that a flag asks for.
 func writeFile(flag, file string, write func(w io.Writer) error) error {
-	err := trace.WriteFile(file, write)
+	return describeWriteError(flag, file, trace.WriteFile(file, write))
+}
+
+func describeWriteError(flag, file string, err error) error {
 	if cause := new(fs.PathError); errors.As(err, &cause) {
 		err = fmt.Errorf("--%s: cannot write %s: %w", flag, file, cause.Err) // the error is about a temporary file
 	}
@@ -275,28 +279,28 @@ func writeFile(flag, file string, write func(w io.Writer) error) error {
 
 // commands are what a page says to type.
 func (r *runner) commands() []report.Command {
-	list := []report.Command{{For: "repeat it", Line: r.repeat()}}
+	list := []report.Command{{For: "reproduce", Line: r.repeat()}}
 	if r.result.Verdict == checkers.Invalid {
 		list = append(list, explaining(r.again, r.source, r.plan)...)
 	}
 	file := r.trace
 	if file == "" { // which is no more than a command away
 		file = strings.TrimSuffix(r.page, ".html") + ".trace"
-		list = append(list, report.Command{For: "record it", Line: fmt.Sprintf("%s run %s --trace %s", r.again, r.source, quote(file))})
+		list = append(list, report.Command{For: "record a trace", Line: fmt.Sprintf("%s run %s --trace %s", r.again, r.source, quote(file))})
 	}
 	return append(list,
-		report.Command{For: "print it", Line: fmt.Sprintf("%s trace %s", r.again, quote(file))},
-		report.Command{For: "open it", Line: fmt.Sprintf("%s view %s", r.again, quote(file))})
+		report.Command{For: "print the trace", Line: fmt.Sprintf("%s trace %s", r.again, quote(file))},
+		report.Command{For: "view the trace", Line: fmt.Sprintf("%s view %s", r.again, quote(file))})
 }
 
 // explaining are commands that explain a violation; again calls the program, and source says which run it is.
 func explaining(again, source string, p nemesis.Plan) []report.Command {
 	list := []report.Command{
-		{For: "make it small", Line: fmt.Sprintf("%s shrink %s", again, source)},
-		{For: "tell its story", Line: fmt.Sprintf("%s explain %s", again, source)},
+		{For: "shrink", Line: fmt.Sprintf("%s shrink %s", again, source)},
+		{For: "explain", Line: fmt.Sprintf("%s explain %s", again, source)},
 	}
 	if len(p.Faults) > 0 {
-		list = append(list, report.Command{For: "see which fault it needs", Line: fmt.Sprintf("%s diff %s", again, source)})
+		list = append(list, report.Command{For: "find the necessary faults", Line: fmt.Sprintf("%s diff %s", again, source)})
 	}
 	return list
 }
@@ -309,11 +313,11 @@ func (r *runner) print() error {
 	case r.failure != nil && r.failure.Divergence != nil:
 		verdict = "not deterministic"
 	case res.Verdict == checkers.Unknown:
-		verdict = "undecided, which fails: " + verdict
+		verdict = "undecided, which counts as a failure: " + verdict
 	case res.Verdict == checkers.Invalid && res.Expected:
 		verdict = "as expected of this demonstration: " + verdict
 	case res.Stopped && res.Verdict == checkers.Valid:
-		verdict = "nothing violated so far, stopped by --until-step"
+		verdict = "no violation so far, stopped by --until-step"
 	}
 	fmt.Fprintf(r.stdout, "%s seed=%d  %s; %d steps, %s virtual, %s wall, hash %016x\n", res.Scenario, res.Plan.Seed, verdict,
 		res.Steps, res.Virtual, r.wall.Round(100*time.Microsecond), res.Hash)

@@ -1,15 +1,12 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -23,29 +20,28 @@ import (
 func (a *app) shrinkCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "shrink SCENARIO --seed N [--nodes N] | --plan FILE [--runs R] [--out FILE] [--workers N] [--json]",
-		Short: "Make the plan of a failure as small as it gets.",
-		Long: fmt.Sprintf(`Look for a smaller plan that violates the same property as a seed, or a plan from a file: with fewer faults, operations,
-nodes and clients first, then with simpler numbers. What is found depends on the plan and the budget of runs alone, not
-on the machine; %d runs unless --runs gives another. The result is run again and shown, and kept as a plan for
-"run --plan", in SCENARIO-seed-N.shrunk.json unless --out names another file.
+		Short: "Minimize the plan of a failing run.",
+		Long: fmt.Sprintf(`Search for a smaller plan that violates the same property as a failing seed or plan: first with fewer faults,
+operations, nodes and clients, then with simpler numbers. The result depends only on the plan and the limit on runs
+(--runs, by default %d), not on the machine. It is rerun, printed, and saved for "run --plan" in
+SCENARIO-seed-N.shrunk.json, or in the file named by --out.
 
-A smaller plan may have another root seed than the one that it comes from: delays and losses then fall out differently.
-What the model does not promise to survive is not taken for a failure. Control-C ends the search and keeps the smallest
-plan until then.
+The smaller plan may have a different root seed, and therefore different delays and losses. Faults beyond those that the
+model is meant to tolerate do not count as failures. Ctrl-C stops the search and saves the smallest plan so far.
 
-Exit codes: 0 the plan was shrunk, or is as small as it gets; 2 it does not fail, so that there is nothing to shrink; 3
-the failure does not repeat itself; 130 interrupted before anything smaller was found.`, harness.DefaultShrinkRuns),
+Exit codes: 0 the plan was shrunk or is already minimal; 2 the plan does not fail; 3 the failure is not deterministic;
+130 interrupted before a smaller plan was found.`, harness.DefaultShrinkRuns),
 		Example: a.examples(
 			"shrink {scenario} --seed 76", "",
-			"shrink --plan findings/some-finding.json", "a finding of a sweep",
+			"shrink --plan findings/some-finding.json", "shrink a sweep's finding",
 			"shrink {scenario} --seed 76 --runs 200 --out small.json", "",
-			"run --plan small.json", "runs what was found"),
+			"run --plan small.json", "run the result"),
 		ValidArgsFunction: a.completeScenarios,
 	}
 	which := newChoice(c, "shrink", "this file")
-	runs := newOption(c, "runs", "R", fmt.Sprintf("the budget; %d unless given", harness.DefaultShrinkRuns), number(1, 1_000_000))
-	out := newOption(c, "out", "FILE", "keep the smallest plan in this file", path)
-	workers := newOption(c, "workers", "N", "runs at once; one per core unless given", workerCount)
+	runs := newOption(c, "runs", "R", fmt.Sprintf("try at most this many runs (default %d)", harness.DefaultShrinkRuns), number(1, 1_000_000))
+	out := newOption(c, "out", "FILE", "save the smallest plan in this file", path)
+	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		s := shrinker{runner: &runner{app: a}, budget: harness.DefaultShrinkRuns, workers: workers.value, out: out.value}
@@ -82,20 +78,14 @@ func (s *shrinker) run() error {
 	if s.out == "" {
 		s.out = fmt.Sprintf("%s-seed-%d.shrunk.json", fileName(s.scenario.Name), s.plan.Seed)
 	}
-	if plan, err := os.Stat(s.file); err == nil {
-		if info, err := os.Stat(s.out); err == nil && os.SameFile(plan, info) {
-			return fmt.Errorf("--out: %s is the plan's own file; write the path of another", s.out)
-		}
-	}
-	if info, err := os.Stat(s.out); err == nil && !info.Mode().IsRegular() {
-		return fmt.Errorf("--out: %s is not a regular file; write the path of a new one", s.out)
+	if err := writable("out", s.out, "plan", s.file); err != nil {
+		return err
 	}
 	if _, err := os.Stat(filepath.Dir(s.out)); err != nil {
-		return fmt.Errorf("--out: %w; write the path of a file in a folder that there is", err)
+		return fmt.Errorf("--out: %w; name a file in an existing directory", err)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptContext()
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends the process
 	dog := harness.ExitWatchdog(s.stderr)
 	first := s.scenario.Watched(s.plan, harness.Options{}, dog)
 	show, done := s.progress()
@@ -162,7 +152,7 @@ func (s *shrinker) print() error {
 	fmt.Fprintf(s.stdout, "  in    %s, %d of them for the structure, and %s\n",
 		plural(s.small.Runs, "run"), s.small.StructureRuns, s.wall.Round(10*time.Millisecond))
 	if s.interrupted {
-		fmt.Fprintln(s.stdout, "  interrupted: this is what there is until then")
+		fmt.Fprintln(s.stdout, "  interrupted: this is the smallest plan so far")
 	}
 	fmt.Fprintf(s.stdout, "  kept  %s\n\n%s\n", s.out, s.scenario.Rename(*plan, plan.String()))
 	return s.small.Failure.Write(s.stdout, s.again())

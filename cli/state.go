@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -24,29 +25,28 @@ func (a *app) stateCommand() *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:   "state FILE | SCENARIO --seed N [--view NAME] [--lsn N] [--json]",
-		Short: "Show a view that nodes derive from a log, as of any record.",
-		Long: `Show a view of a recorded run as of a record of its log: a balance, a table, an index, which nodes derive from the log
-and from nothing else. That record need not be one that a node was ever seen at. Without --view, list the views and the
-records they have.
+		Short: "Show state derived from a log, as of any record.",
+		Long: `Show a materialized view, such as a balance, a table or an index, as of any record of the log that it is derived from,
+even a record at which no node was observed. Without --view, list the views and the lengths of their logs.
 
-The run is run again, which gives all records, and the view goes through them once more, up to the one asked for. Of a
-recording that this build does not repeat, step by step, nothing is shown.`,
+The run is repeated to recover the log, whose records are then applied up to the requested one. A trace that this build
+cannot reproduce step by step is rejected.`,
 		Example: a.examples(
-			"run "+some+" --seed 7 --trace 7.trace", "records a run",
-			"state 7.trace", "lists its views",
-			"state 7.trace --view NAME --lsn 57", "one as of record 57, and what that has changed",
+			"run "+some+" --seed 7 --trace 7.trace", "record a trace",
+			"state 7.trace", "list its views",
+			"state 7.trace --view NAME --lsn 57", "show a view as of record 57, with that record's changes",
 			"state 7.trace --view NAME", "as of the last record",
-			"state "+some+" --seed 7", "of a run that is not recorded"),
+			"state "+some+" --seed 7", "use a seed instead of a trace"),
 		ValidArgsFunction: a.completeScenarios,
 	}
-	seed := newOption(c, "seed", "N", "of the scenario's run that this seed draws, from 1 on", oneSeed)
+	seed := newOption(c, "seed", "N", "run the scenario with this seed (1 or more)", oneSeed)
 	sized := newNodes(c)
-	view := newOption(c, "view", "NAME", "show this view; the partition, which follows the slash, may be left out if there is one", viewName)
-	lsn := newOption(c, "lsn", "N", "as of this record of its log, from 1 on; the last unless given", recordNumber)
+	view := newOption(c, "view", "NAME", "show this view; the /partition suffix is optional if there is only one", viewName)
+	lsn := newOption(c, "lsn", "N", "show the view as of this record, counted from 1 (default: the last)", recordNumber)
 	asJSON := newSwitch(c, "print JSON: an object, or a list of the views")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if lsn.given && !view.given {
-			return errors.New("--lsn is about one view; name it with --view")
+			return errors.New("--lsn applies to one view; name it with --view")
 		}
 		var title string
 		var views []harness.View
@@ -55,9 +55,9 @@ recording that this build does not repeat, step by step, nothing is shown.`,
 		case seed.given:
 			title, views, err = a.viewsOfSeed(sized(args), seed.value)
 		case c.Flags().Changed("nodes"):
-			err = errors.New("--nodes is about plans that are drawn; a recording has its nodes")
+			err = errors.New("--nodes applies to a seed, not to a trace")
 		case len(args) != 1:
-			err = fmt.Errorf("state takes one recording, or a scenario and --seed N, not %d arguments", len(args))
+			err = fmt.Errorf("state takes one trace, or a scenario and --seed N, not %d arguments", len(args))
 		default:
 			title, views, err = a.viewsOfFile(args[0])
 		}
@@ -100,7 +100,7 @@ func (a *app) viewsOfFile(path string) (title string, views []harness.View, err 
 	file, err := trace.OpenFile(path)
 	if err != nil {
 		if s, unknown := a.registry.Find(path); unknown == nil && errors.Is(err, os.ErrNotExist) {
-			return "", nil, fmt.Errorf("%s is a scenario: write which run with --seed N", s.Name)
+			return "", nil, fmt.Errorf("%s is a scenario: choose a run with --seed N", s.Name)
 		}
 		return "", nil, err
 	}
@@ -108,7 +108,7 @@ func (a *app) viewsOfFile(path string) (title string, views []harness.View, err 
 	h := file.Header()
 	var p nemesis.Plan
 	if err := json.Unmarshal(h.Plan, &p); err != nil {
-		return "", nil, fmt.Errorf("%s: the trace has no plan by which the run could be repeated: %w", path, err)
+		return "", nil, fmt.Errorf("%s: cannot read the plan in the trace: %w", path, err)
 	}
 	s, err := a.registry.Find(h.Scenario)
 	if err == nil {
@@ -135,11 +135,11 @@ func (a *app) listViews(title string, views []harness.View, asJSON bool) error {
 		return a.printJSON(list)
 	}
 	fmt.Fprintln(a.stdout, title)
-	t := table{right: 1}
+	t := cmdline.Table{Right: 1}
 	for _, v := range views {
-		t.add(v.Name, strconv.Itoa(len(v.Log)), "records", v.Doc)
+		t.Add(v.Name, strconv.Itoa(len(v.Log)), "records", v.Doc)
 	}
-	return t.write(a.stdout)
+	return t.Write(a.stdout)
 }
 
 // stateJSON is a view as of a record.
@@ -170,28 +170,28 @@ func (a *app) showState(title string, v *harness.View, n uint64, asJSON bool) er
 		what += " nothing"
 	}
 	fmt.Fprintf(a.stdout, "record %d is %s; %s\n", n, record, what)
-	t := table{}
+	t := cmdline.Table{}
 	for _, c := range changes {
-		t.add("  "+c.Key, cmp.Or(c.Old, "nothing")+" → "+cmp.Or(c.New, "nothing"))
+		t.Add("  "+c.Key, cmp.Or(c.Old, "nothing")+" → "+cmp.Or(c.New, "nothing"))
 	}
-	if err := t.write(a.stdout); err != nil {
+	if err := t.Write(a.stdout); err != nil {
 		return err
 	}
 	if len(state) == 0 {
-		fmt.Fprintln(a.stdout, "it is empty then")
+		fmt.Fprintln(a.stdout, "the view is then empty")
 		return nil
 	}
-	fmt.Fprintln(a.stdout, "it has then")
-	t = table{}
+	fmt.Fprintln(a.stdout, "the view then contains")
+	t = cmdline.Table{}
 	for _, p := range state {
-		t.add("  "+p.Key, p.Value)
+		t.Add("  "+p.Key, p.Value)
 	}
-	return t.write(a.stdout)
+	return t.Write(a.stdout)
 }
 
 func viewName(text string) (string, error) {
 	if text == "" {
-		return "", errors.New("the name is empty; leave the flag out to list the views")
+		return "", errors.New("the name is empty; omit the flag to list the views")
 	}
 	return text, nil
 }
@@ -199,7 +199,7 @@ func viewName(text string) (string, error) {
 func recordNumber(text string) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%q is not a record; write a number from 1 on", text)
+		return 0, fmt.Errorf("%q is not a record; use a positive number", text)
 	}
 	return n, nil
 }

@@ -2,21 +2,18 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"math"
-	"os"
-	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 	"github.com/seedbed-sim/seedbed/studies"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -29,9 +26,9 @@ func (a *app) studyCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "study NAME [flags] [--seeds A-B] [--workers N] [--plot FILE] [--json]",
 		Short: "Measure a model over many seeds.",
-		Long: `Measure a model: repeat an experiment over seeds, and print means with their 95 % intervals. Without a name the studies
-are listed; each has flags of its own, which its --help tells.`,
-		Example: a.examples("study", "what there is", "study "+a.studies[0].Name+" --help", ""),
+		Long: `Measure a model: repeat an experiment over many seeds, and print means with 95 % confidence intervals. Without a name,
+list the studies. Each study has its own flags; see its --help.`,
+		Example: a.examples("study", "list the studies", "study "+a.studies[0].Name+" --help", ""),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return nil
@@ -40,11 +37,11 @@ are listed; each has flags of its own, which its --help tells.`,
 			return err
 		},
 		RunE: func(*cobra.Command, []string) error {
-			var t table
+			var t cmdline.Table
 			for _, s := range a.studies {
-				t.add(s.Name, s.Doc)
+				t.Add(s.Name, s.Doc)
 			}
-			return t.write(a.stdout)
+			return t.Write(a.stdout)
 		},
 	}
 	for _, s := range a.studies {
@@ -58,17 +55,15 @@ func (a *app) oneStudy(s *studies.Study) *cobra.Command {
 		Use:   s.Name + " [flags]",
 		Short: s.Doc,
 		Long:  cmp.Or(s.Long, s.Doc),
-		Example: a.examples("study "+s.Name, "", "study "+s.Name+" --seeds 1-100 --plot "+filepath.Base(s.Name)+".svg", "with a drawing",
+		Example: a.examples("study "+s.Name, "", "study "+s.Name+" --seeds 1-100 --plot "+filepath.Base(s.Name)+".svg", "also plot the results",
 			"study "+s.Name+" --json", ""),
 		Args: noArguments,
-
-		DisableFlagsInUseLine: true,
 	}
 	c.Flags().SortFlags = false
 	design := s.New(c.Flags())
-	which := newOption(c, "seeds", "A-B", fmt.Sprintf("the seeds; 1-%d unless given", s.Seeds), seedSet)
-	workers := newOption(c, "workers", "N", "runs at once; one per core unless given", workerCount)
-	plot := newOption(c, "plot", "FILE", "draw the curves to a file, .svg or .png", plotFile)
+	which := newOption(c, "seeds", "A-B", fmt.Sprintf("run these seeds (default 1-%d)", s.Seeds), seedSet)
+	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
+	plot := newOption(c, "plot", "FILE", "plot the results to this .svg or .png file", plotFile)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		d, err := design()
@@ -105,7 +100,7 @@ func (a *app) oneStudy(s *studies.Study) *cobra.Command {
 
 // study runs a design with a bar, on a terminal.
 func (a *app) study(s *studies.Study, d *studies.Design, first, count uint64, workers int) (*studies.Result, error) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptContext()
 	defer stop()
 	done := func(int, int) {}
 	if isTerminal(a.stderr) {
@@ -124,7 +119,7 @@ func (a *app) study(s *studies.Study, d *studies.Design, first, count uint64, wo
 
 func plotFile(text string) (string, error) {
 	if ext := filepath.Ext(text); ext != ".svg" && ext != ".png" {
-		return "", fmt.Errorf("%q is no name of a drawing; write one that ends in .svg or .png", text)
+		return "", fmt.Errorf("cannot plot to %q; use a name that ends in .svg or .png", text)
 	}
 	return text, nil
 }
@@ -132,7 +127,7 @@ func plotFile(text string) (string, error) {
 // printStudy prints a table: what was measured, with half the width of the interval, and below it what a source has.
 func (a *app) printStudy(r *studies.Result) error {
 	d := r.Design
-	t := table{right: len(d.Labels) + 2*len(d.Columns)}
+	t := cmdline.Table{Right: len(d.Labels) + 2*len(d.Columns)}
 	head := append([]string{}, d.Labels...)
 	for _, c := range d.Columns {
 		name := c.Name
@@ -141,14 +136,14 @@ func (a *app) printStudy(r *studies.Result) error {
 		}
 		head = append(head, name, "±")
 	}
-	t.add(head...)
+	t.Add(head...)
 	for i, c := range d.Cases {
 		row := append([]string{}, c.Words...)
 		for k, col := range d.Columns {
 			e := r.Rows[i].Values[k]
 			row = append(row, figure(e.Mean, col.Digits), figure(e.Half, col.Digits+1))
 		}
-		t.add(row...)
+		t.Add(row...)
 		if c.Published == nil {
 			continue
 		}
@@ -156,9 +151,9 @@ func (a *app) printStudy(r *studies.Result) error {
 		for _, v := range c.Published {
 			row = append(row, strings.TrimSuffix(figure(v, -1), "-"), "")
 		}
-		t.add(row...)
+		t.Add(row...)
 	}
-	if err := t.write(a.stdout); err != nil {
+	if err := t.Write(a.stdout); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.stdout, "means over %s, ± half the width of their 95 %% intervals\n", plural(int(r.Seeds), "seed"))

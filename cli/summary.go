@@ -2,58 +2,90 @@ package cli
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/junit"
 )
 
-// print sums up the sweep for people: what failed, what was swept, what it contained, and what fell short.
-func (s *sweep) print() error {
-	if err := s.printFailures(); err != nil {
-		return err
-	}
-	if err := s.printSeeds(); err != nil {
-		return err
-	}
-	if err := s.printContents(); err != nil {
-		return err
-	}
-	if err := s.printRemarks(); err != nil {
-		return err
-	}
-	return s.printNext()
-}
-
-func (s *sweep) printFailures() error {
+// print summarizes the sweep for people: failures first, then the tables, the remarks and the commands to try next.
+func (s *sweep) print() {
 	for _, p := range s.parts {
-		for _, f := range p.unexpected() {
-			if err := s.writeFailure(p, f.failure); err != nil {
-				return err
-			}
-			fmt.Fprintf(s.stdout, "  in %s: %s\n  as a page: %s\n\n", countOf(f.Runs, p.Seeds), f.path, f.page)
-		}
-		if p.drift != nil {
-			if err := s.writeFailure(p, p.drift); err != nil {
-				return err
-			}
-			fmt.Fprintln(s.stdout)
-		} else if p.divergence != "" {
-			fmt.Fprintf(s.stdout, "--- FAIL: %s  not deterministic: %s\n\n", p.Scenario.Name, p.divergence)
+		for _, f := range s.failuresOf(p) {
+			fmt.Fprintln(s.stdout, f.Text)
 		}
 	}
-	return nil
+	// Write errors stay in the sink, which reports the first.
+	if s.isOverview() {
+		s.printFamilies()
+	} else {
+		s.printSeeds()
+		s.printContents()
+	}
+	s.printRemarks()
+	s.printNext()
 }
 
-func (s *sweep) printSeeds() error {
-	t := table{right: 11}
-	t.add("scenario", "seeds", "valid", "invalid", "unknown", "steps", "virtual", "steps/s", "seeds/s", "sometimes", "floors", "covered")
+// failuresOf describes the unexpected findings and determinism failures of a scenario.
+func (s *sweep) failuresOf(p *part) (list []junit.Problem) {
+	add := func(f *harness.Failure, signature, footer string) {
+		var b strings.Builder
+		again := fmt.Sprintf("%s run %s --seed %d%s", s.again, quote(p.Scenario.Name), f.First.Seed, untilStep(p.Scenario, &f.First, f))
+		problem := junit.Problem{Type: "finding", Message: signature}
+		if f.Divergence != nil {
+			problem = junit.Problem{Type: "determinism", Message: "not deterministic"}
+		}
+		if err := f.Write(&b, again); err != nil {
+			fmt.Fprintf(&b, "  cannot read the trace: %v\n  again: %s\n", err, again)
+		}
+		problem.Text = b.String() + footer
+		list = append(list, problem)
+	}
+	for _, f := range p.unexpected() {
+		add(f.failure, f.Signature, fmt.Sprintf("  in %s: %s\n  report: %s\n", countOf(f.Runs, p.Seeds), f.path, f.page))
+	}
+	if p.drift != nil {
+		add(p.drift, "", "")
+	} else if p.divergence != "" {
+		list = append(list, junit.Problem{Type: "determinism", Message: "not deterministic",
+			Text: fmt.Sprintf("--- FAIL: %s  not deterministic: %s\n  again: %s %s\n", p.Scenario.Name, p.divergence, s.again, p.sweepArguments())})
+	}
+	return list
+}
+
+// shortfalls describes the reasons why a scenario fails a sweep although no single run does.
+func (p *part) shortfalls() (list []junit.Problem) {
+	name := p.Scenario.Name
+	for _, r := range p.Remarks() {
+		if r.Fails {
+			list = append(list, junit.Problem{Type: "remark", Message: r.Summary, Text: remarkText("not a pass", name, r)})
+		}
+	}
+	missing := p.Missing()
+	if p.Scenario.Anomaly != "" && p.Invalid == 0 && p.Seeds >= harness.MinSeeds {
+		missing = append(missing, "a violation of "+p.Scenario.Anomaly)
+	}
+	for _, property := range missing {
+		list = append(list, junit.Problem{Type: "never", Message: "never observed: " + property,
+			Text: fmt.Sprintf("never: %s has not shown %s in %d seeds", name, property, p.Seeds)})
+	}
+	return list
+}
+
+// sweepArguments returns the arguments that sweep the same seeds of this scenario alone.
+func (p *part) sweepArguments() string {
+	return fmt.Sprintf("sweep %s --seeds %s", quote(p.Scenario.Name), p.seeds)
+}
+
+func (s *sweep) printSeeds() {
+	t := cmdline.Table{Right: 11}
+	t.Add("scenario", "seeds", "valid", "invalid", "unknown", "steps", "virtual", "steps/s", "seeds/s", "sometimes", "floors", "covered")
 	var sum totals
 	for _, p := range s.parts {
 		one := p.totals()
@@ -61,21 +93,22 @@ func (s *sweep) printSeeds() error {
 		held, all := p.sometimes()
 		floors := len(p.Scenario.Floors)
 		can := len(p.Coverage())
-		t.add(append(one.row(p.Scenario.Name), ratio(held, all), ratio(floors-len(p.BelowFloor()), floors),
+		t.Add(append(one.row(p.Scenario.Name), ratio(held, all), ratio(floors-len(p.BelowFloor()), floors),
 			ratio(can-len(p.Uncovered()), can), p.qualifiedOutcome())...)
 	}
 	if len(s.parts) > 1 {
-		t.add(sum.row("all")...)
+		t.Add(sum.row("all")...)
 	}
-	if err := t.write(s.stdout); err != nil {
-		return err
-	}
+	fmt.Fprint(s.stdout, t.String(), s.describeTime(sum.wall))
+}
+
+// describeTime returns the line below a table of results.
+func (s *sweep) describeTime(wall time.Duration) string {
 	how := plural(s.workers, "run") + " at once"
-	if s.merged > 0 {
-		how = "all times of " + plural(s.merged, "file") + " together"
+	if len(s.merged) > 0 {
+		how = "summed over " + plural(len(s.merged), "file")
 	}
-	_, err := fmt.Fprintf(s.stdout, "in %s, %s\n", sum.wall.Round(time.Millisecond), how)
-	return err
+	return fmt.Sprintf("in %s, %s\n", wall.Round(time.Millisecond), how)
 }
 
 // outcome is a part's verdict in a few words.
@@ -129,9 +162,10 @@ var headlines = [][2]string{
 }
 
 // printContents prints what the runs contained: the headlines of several scenarios, all that is known of a single one.
-func (s *sweep) printContents() error {
+func (s *sweep) printContents() {
 	if len(s.parts) == 1 {
-		return s.printAll(s.parts[0])
+		s.printAll(s.parts[0])
+		return
 	}
 	var names, columns []string
 	for _, h := range headlines {
@@ -140,91 +174,95 @@ func (s *sweep) printContents() error {
 		}
 	}
 	if len(names) == 0 {
-		return nil
+		return
 	}
-	t := table{right: len(columns)}
-	t.add(append([]string{"median of a seed"}, columns...)...)
+	t := cmdline.Table{Right: len(columns)}
+	t.Add(append([]string{"median per seed"}, columns...)...)
 	for _, p := range s.parts {
 		row := []string{p.Scenario.Name}
 		for _, name := range names {
 			row = append(row, strconv.FormatInt(p.Median(name), 10))
 		}
-		t.add(row...)
+		t.Add(row...)
 	}
-	fmt.Fprintln(s.stdout)
-	return t.write(s.stdout)
+	fmt.Fprint(s.stdout, "\n", t.String())
 }
 
 // printAll prints the counts of a single scenario with its floors, and how often each property was seen to hold.
-func (s *sweep) printAll(p *part) error {
+func (s *sweep) printAll(p *part) {
 	floors := make(map[string]string)
 	for _, f := range p.Scenario.Floors {
 		floors[f.Count] = strconv.FormatInt(f.Least, 10)
 	}
-	t := table{right: 3}
-	t.add("count", "median", "floor", "total")
+	t := cmdline.Table{Right: 3}
+	t.Add("count", "median", "floor", "total")
 	for _, name := range p.Counts() {
-		t.add(name, strconv.FormatInt(p.Median(name), 10), floors[name], strconv.FormatInt(p.Total(name), 10))
+		t.Add(name, strconv.FormatInt(p.Median(name), 10), floors[name], strconv.FormatInt(p.Total(name), 10))
 	}
-	fmt.Fprintln(s.stdout)
-	if err := t.write(s.stdout); err != nil {
-		return err
-	}
-	t = table{right: 3}
-	t.add("property", "held", "in seeds", "violated in")
+	fmt.Fprint(s.stdout, "\n", t.String())
+	t = cmdline.Table{Right: 3}
+	t.Add("property", "held", "in seeds", "violated in")
 	for _, c := range p.Checks.Tallies() {
-		t.add(c.String(), strconv.FormatUint(c.Held, 10), strconv.Itoa(c.Runs), strconv.Itoa(c.Violated))
+		t.Add(c.String(), strconv.FormatUint(c.Held, 10), strconv.Itoa(c.Runs), strconv.Itoa(c.Violated))
 	}
-	fmt.Fprintln(s.stdout)
-	if err := t.write(s.stdout); err != nil {
-		return err
-	}
-	t = table{right: 2}
-	t.add("can come", "times", "in seeds")
+	fmt.Fprint(s.stdout, "\n", t.String())
+	t = cmdline.Table{Right: 2}
+	t.Add("coverage point", "times", "in seeds")
 	for _, c := range p.Coverage() {
-		t.add(c.Name, strconv.FormatInt(c.Times, 10), strconv.FormatInt(c.Runs, 10))
+		t.Add(c.Name, strconv.FormatInt(c.Times, 10), strconv.FormatInt(c.Runs, 10))
 	}
-	if len(t.rows) == 1 {
-		return nil
+	if len(t.Rows) > 1 {
+		fmt.Fprint(s.stdout, "\n", t.String())
 	}
-	fmt.Fprintln(s.stdout)
-	return t.write(s.stdout)
 }
 
-func (s *sweep) printRemarks() error {
+func (s *sweep) printRemarks() {
 	var lines []string
+	overview := s.isOverview()
 	for _, p := range s.parts {
-		name := p.Scenario.Name
 		if p.Unknown > 0 {
-			lines = append(lines, fmt.Sprintf("unknown: %s could not decide %s", name, countOf(p.Unknown, p.Seeds)))
+			lines = append(lines, fmt.Sprintf("unknown: %s could not decide %s", p.Scenario.Name, countOf(p.Unknown, p.Seeds)))
 		}
-		for _, r := range p.Remarks() {
-			label := "note"
-			if r.Fails {
-				label = "not a pass"
-			}
-			lines = append(lines, remarkText(label, name, r))
+		for _, problem := range p.shortfalls() {
+			lines = append(lines, problem.Text)
 		}
-		for _, property := range p.Missing() {
-			lines = append(lines, fmt.Sprintf("never: %s has not shown %s in %d seeds", name, property, p.Seeds))
+		if lines = append(lines, p.notes()...); !overview {
+			lines = append(lines, p.warnings()...)
 		}
-		if never := p.Uncovered(); len(never) > 0 && p.Seeds >= harness.MinSeeds {
-			lines = append(lines, fmt.Sprintf("not covered: in %s there never came: %s", name, strings.Join(never, "; ")))
-		}
-		if p.Seeds >= harness.MinSeeds {
-			for _, f := range p.BelowFloor() {
-				lines = append(lines, fmt.Sprintf("warning: %s has a median of %d for %q, below its floor of %d", name, p.Median(f.Count), f.Count, f.Least))
-			}
-		}
+	}
+	if overview {
+		lines = append(lines, s.countWarnings()...)
 	}
 	if s.interrupted {
-		lines = append(lines, "interrupted: this is what there is until then")
+		lines = append(lines, "interrupted: these are the results so far")
 	}
-	if len(lines) == 0 {
+	if len(lines) > 0 {
+		fmt.Fprintf(s.stdout, "\n%s\n", strings.Join(lines, "\n"))
+	}
+}
+
+// notes returns the remarks that do not fail the sweep.
+func (p *part) notes() (lines []string) {
+	for _, r := range p.Remarks() {
+		if !r.Fails {
+			lines = append(lines, remarkText("note", p.Scenario.Name, r))
+		}
+	}
+	return lines
+}
+
+// warnings lists unreached coverage points and medians below their floors, if enough seeds ran for that to mean something.
+func (p *part) warnings() (lines []string) {
+	if p.Seeds < harness.MinSeeds {
 		return nil
 	}
-	_, err := fmt.Fprintf(s.stdout, "\n%s\n", strings.Join(lines, "\n"))
-	return err
+	if never := p.Uncovered(); len(never) > 0 {
+		lines = append(lines, fmt.Sprintf("not covered: %s never reached: %s", p.Scenario.Name, strings.Join(never, "; ")))
+	}
+	for _, f := range p.BelowFloor() {
+		lines = append(lines, fmt.Sprintf("warning: %s has a median of %d for %q, below its floor of %d", p.Scenario.Name, p.Median(f.Count), f.Count, f.Least))
+	}
+	return lines
 }
 
 // remarkText formats a remark on a scenario.
@@ -232,29 +270,33 @@ func remarkText(label, scenario string, r harness.Remark) string {
 	return harness.Printable(fmt.Sprintf("%s: %s: %s", label, scenario, strings.ReplaceAll(r.Detail, "\n", "\n  ")))
 }
 
-// printNext ends a sweep by time, which is how most people begin, with a command that shows more: of the first failure, or
-// else of the last anomaly, or of any run.
-func (s *sweep) printNext() error {
-	if s.seeds != nil || s.interrupted {
-		return nil
+// printNext ends an overview or a timed sweep, which is how most people begin, with commands that show more: of the first
+// failure, or else of the last demonstration, or of any run.
+func (s *sweep) printNext() {
+	if s.interrupted || s.seeds != nil && !s.isOverview() {
+		return
 	}
 	command, does := "", ""
 	for _, p := range s.parts {
 		name := quote(p.Scenario.Name)
 		if found := p.unexpected(); len(found) > 0 {
-			command, does = fmt.Sprintf("explain %s --seed %d", name, found[0].Seeds[0]), "tells how the first failure came about"
+			command, does = fmt.Sprintf("explain %s --seed %d", name, found[0].Seeds[0]), "explain the first failure"
 			break
 		}
-		if len(p.findings) > 0 || command == "" {
-			seed := s.first
-			if len(p.findings) > 0 {
-				seed = p.findings[0].Seeds[0]
-			}
-			command, does = fmt.Sprintf("run %s --seed %d --report run.html", name, seed), "shows a run as a page"
+		if len(p.findings) > 0 {
+			command, does = fmt.Sprintf("run %s --seed %d --report run.html", name, p.findings[0].Seeds[0]), "see a demonstration fail, as an HTML report"
+		} else if command == "" && len(p.seeds) > 0 {
+			command, does = fmt.Sprintf("run %s --seed %d --report run.html", name, p.seeds[0].First), "see a run as an HTML report"
 		}
 	}
-	_, err := fmt.Fprintf(s.stdout, "\ngo on: %s %s   # %s\n", s.again, command, does)
-	return err
+	var t cmdline.Table
+	t.Add("next: "+s.again+" "+command, "# "+does)
+	if s.isOverview() {
+		command, does = s.suggestDetails()
+		t.Add("      "+s.again+" "+command, "# "+does)
+		t.Add("      "+s.again+" --help", "# list all commands")
+	}
+	fmt.Fprint(s.stdout, "\n", t.String())
 }
 
 // totals are what scenarios have in common.
@@ -329,42 +371,4 @@ func plural(n int, noun string) string {
 		return "1 " + noun
 	}
 	return strconv.Itoa(n) + " " + noun + "s"
-}
-
-// table is text in columns as wide as they need.
-type table struct {
-	rows  [][]string
-	right int // how many columns after the first are aligned to the right, as numbers are
-}
-
-func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
-
-func (t *table) write(w io.Writer) error {
-	var widths []int
-	for _, row := range t.rows {
-		for i, cell := range row {
-			if i == len(widths) {
-				widths = append(widths, 0)
-			}
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
-		}
-	}
-	var b strings.Builder
-	for _, row := range t.rows {
-		line := ""
-		for i, cell := range row {
-			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell))
-			if i > 0 {
-				line += "  "
-			}
-			if i > 0 && i <= t.right {
-				line += pad + cell
-			} else {
-				line += cell + pad
-			}
-		}
-		b.WriteString(strings.TrimRight(line, " ") + "\n")
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }

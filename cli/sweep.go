@@ -6,13 +6,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,69 +20,70 @@ import (
 	"github.com/seedbed-sim/seedbed/report"
 )
 
-// defaultSeeds is how many seeds of each scenario a sweep runs unless it is told: enough for every "sometimes" and
-// median to mean something, and the catalogue is done within a minute on two cores.
+// defaultSeeds is the number of seeds that a sweep runs per scenario: enough for every "sometimes" property and median to
+// be meaningful. The whole catalogue then takes several minutes on two cores.
 const defaultSeeds = 3000
 
 func (a *app) sweepCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "sweep [SCENARIO…] [--seeds A-B,C | --for TIME] [--seed-from COMMIT] [--part K/N] [--first[=REGEXP]] [--nodes N] [--workers N] [--findings DIR] [--tally FILE] [--json]",
-		Short: "Run many seeds, and sum up what came of them.",
-		Long: a.fill(fmt.Sprintf(`Run many seeds of some scenarios, or of all, on all cores, and sum up what came of them and what they contained. A name
-selects a scenario, or all below it: "raft" is raft/kv, raft/log and so on. Behind an @ it may have another size, or mix of
-faults: "raft/kv@operations=10x@clients=8" has ten times the operations, and eight clients; there are nodes, duration, fixed
-and all as well.
+		Use:   "sweep [SCENARIO…] [--seeds A-B,C | --for TIME] [--seed-from COMMIT] [--part K/N] [--first[=REGEXP]] [--nodes N] [--workers N] [--findings DIR] [--tally FILE] [--junit FILE] [-v] [--json]",
+		Short: "Run scenarios with many seeds and summarize the results.",
+		Long: a.fill(fmt.Sprintf(`Run the named scenarios, or all of them, with many seeds on all cores, and summarize the results. A name selects a
+scenario or a family: "raft" selects raft/kv, raft/log and so on. Suffixes change the size or the fault mix:
+"raft/kv@operations=10x@clients=8" runs ten times the operations with eight clients. The other suffixes are nodes,
+duration, fixed and all.
 
-Without flags the seeds are 1 to %[1]d of each scenario. --seeds names others. --for takes seeds one after the other until
-the time is over, which the scenarios share equally. --seed-from derives the first seed from an id, so that each commit
-is swept with seeds of its own, the same ones wherever that is done; %[1]d seeds, or what --for leaves time for.
---first ends each scenario with its first seed that fails, or that fails with a signature in which the regular expression
-matches: all seeds before it are run, and those behind it count for nothing, whatever the number of workers.
+By default each scenario runs seeds 1 to %[1]d; --seeds selects others. --for runs consecutive seeds for a given time, which
+the scenarios share equally. --seed-from derives the first seed from a commit hash, so that each commit gets its own
+seeds, and the same ones on every machine. --first stops each scenario at its first failing seed, or at the first whose
+signature matches a regular expression. All earlier seeds are run and later ones are ignored, so the result does not
+depend on the number of workers.
 
---part 3/16 runs the third of sixteen parts of the seeds; with --for it takes seeds that no other part has. --tally keeps what
-came of it in a file, and merge makes one sweep of such files.
+To split a sweep across machines, give each a --part, such as 3/16, and a --tally file, and combine the files with merge.
+Parts never share a seed, even with --for.
 
-Runs with the same signature are one finding: they violate the same property, and show the same anomaly kind, panic site or
-error line. The one with the smallest seed is repeated, shown, and kept in the --findings
-folder with its plan, its trace, a page that shows it and the commands that repeat it; a folder that stays empty is removed. At the end of
-each scenario its first seed is run again, in a process that has run all the others since, and must be the same run.
+Failures with the same signature (the violated property, and the kind of anomaly, panic site or error line) form one
+finding. Its smallest seed is rerun, printed, and saved in the --findings directory with its plan, its trace, an HTML
+report and the commands that reproduce it. The directory is removed if it stays empty. To verify determinism, each
+scenario's first seed is rerun after all the others and must produce the same run.
 
-Medians below the floors of a scenario are warnings. What is covered is how much came of what can come: types of facts, kinds
-of operations and how they end, and situations that the scenario names. From 200 seeds on, what never came is listed.
-Control-C ends a sweep and sums up what there is.`, defaultSeeds)),
+Coverage counts the declared events that occurred: types of facts, operations and their outcomes, and the scenario's own
+coverage points. Sweeps of 200 seeds or more list unreached coverage points, and warn about run statistics whose median
+is below the scenario's floor.
+
+A sweep of more than %[2]d scenarios from several families prints one row per family and only counts those warnings; -v
+prints the tables for every scenario. Ctrl-C stops a sweep and summarizes the results so far.`, defaultSeeds, maxDetailedScenarios)),
 		Example: a.examples(
-			"sweep", "every scenario",
+			"sweep --for 45s", "every scenario, for 45 seconds in all",
 			"sweep {scenario} --seeds 1-10000,77777", "",
 			"sweep {scenario} --first", "until something fails",
-			"sweep --for 10m --seed-from $(git rev-parse HEAD)", "fresh seeds for each commit, for a CI",
-			"sweep --json > sweep.json", ""),
+			"sweep --for 10m --seed-from $(git rev-parse HEAD)", "fresh seeds for each commit, in CI",
+			"sweep --junit junit.xml --json > sweep.json", "reports for CI and for scripts"),
 		ValidArgsFunction: a.completeScenarios,
 	}
-	ranges := newOption(c, "seeds", "A-B,C", "the seeds, from 1 on", seedSet)
-	spent := newOption(c, "for", "TIME", "sweep for this time, such as 10m", span)
-	from := newOption(c, "seed-from", "COMMIT", "derive the first seed from the id of a commit", commitID)
-	until := newOption(c, "first", "REGEXP", "end each scenario with the first seed that fails, or that fails like this", expression)
+	ranges := newOption(c, "seeds", "A-B,C", "run these seeds (1 or more)", seedSet)
+	spent := newOption(c, "for", "TIME", "sweep for this long, such as 10m", span)
+	from := newOption(c, "seed-from", "COMMIT", "derive the first seed from this commit hash", commitID)
+	until := newOption(c, "first", "REGEXP", "stop each scenario at its first failure, or the first whose signature matches", expression)
 	c.Flags().Lookup(until.name).NoOptDefVal = "." // any
 	sized := newNodes(c)
-	workers := newOption(c, "workers", "N", "runs at once; one per core unless given", workerCount)
-	where := newOption(c, "findings", "DIR", `keep findings in this folder; "findings" unless given`, path)
-	share := newOption(c, "part", "K/N", "run the K-th of N parts of the seeds", partOf)
-	tally := newOption(c, "tally", "FILE", "keep what came of the seeds in this file, for merge", path)
-	asJSON := newSwitch(c, "print JSON: one object")
+	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
+	share := newOption(c, "part", "K/N", "run the K-th of N parts of the seeds", parsePart)
+	output := newOutputFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := exclude(c, "seeds", "for", "the one says how many seeds, the other how long"); err != nil {
+		if err := exclude(c, "seeds", "for", "both limit the sweep"); err != nil {
 			return err
 		}
-		if err := exclude(c, "seeds", "seed-from", "the one names the seeds, the other derives them"); err != nil {
+		if err := exclude(c, "seeds", "seed-from", "both choose the seeds"); err != nil {
 			return err
 		}
 		for _, other := range []string{"part", "tally"} {
-			if err := exclude(c, "first", other, "what is behind a failure counts for nothing, so the seeds of parts do not add up"); err != nil {
+			if err := exclude(c, "first", other, "seeds after a failure are ignored, so the results could not be merged"); err != nil {
 				return err
 			}
 		}
 		if len(args) == 0 && c.Flags().Changed("nodes") {
-			return errors.New("--nodes is for scenarios that are named; not all can have any number")
+			return errors.New("--nodes needs scenario names, since not every scenario supports every cluster size")
 		}
 		list, err := a.registry.Match(sized(args)...)
 		switch {
@@ -99,7 +97,7 @@ Control-C ends a sweep and sums up what there is.`, defaultSeeds)),
 				return fmt.Errorf("%s: %w", one.Name, err)
 			}
 		}
-		s := sweep{app: a, list: list, spent: spent.value, first: 1, until: until.value, workers: runtime.GOMAXPROCS(0), dir: "findings"}
+		s := sweep{app: a, list: list, spent: spent.value, first: 1, until: until.value, workers: runtime.GOMAXPROCS(0)}
 		switch {
 		case ranges.given:
 			s.seeds = ranges.value
@@ -109,32 +107,22 @@ Control-C ends a sweep and sums up what there is.`, defaultSeeds)),
 		if s.seeds == nil && !spent.given {
 			s.seeds = seeds.Ranges{{First: s.first, Last: s.first + defaultSeeds - 1}}
 		}
-		whole := s.whole(share.value.n)
+		whole := s.describeWhole(share.value.n)
 		if share.given {
-			if err := s.take(share.value); err != nil {
+			if err := s.selectPart(share.value); err != nil {
 				return err
 			}
 		}
 		if workers.given {
 			s.workers = workers.value
 		}
-		if where.given {
-			s.dir = where.value
+		if err := output.prepare(&s); err != nil {
+			return err
 		}
 		if err := s.run(); err != nil {
 			return err
 		}
-		show := s.print
-		if asJSON.value {
-			show = func() error { return a.printJSON(s.json()) }
-		}
-		if err := show(); err != nil {
-			return err
-		}
-		if tally.given {
-			s.keep(tally.value, whole)
-		}
-		return s.folder.err
+		return output.report(&s, nil, whole)
 	}
 	return c
 }
@@ -156,8 +144,9 @@ type sweep struct {
 	until   *regexp.Regexp // ends a scenario with the first run whose signature it matches; nil ends none
 	workers int
 	dir     string
+	verbose bool // prints tables by scenario, however many there are
 
-	merged      int // files; 0: it was run here
+	merged      []string // tally files; none if it was run here
 	folder      *folder
 	parts       []*part // what was swept
 	interrupted bool
@@ -188,9 +177,8 @@ func (s *sweep) run() (err error) {
 		return err
 	}
 	defer s.folder.close()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptContext()
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends the process
 	dog := harness.ExitWatchdog(s.stderr)
 	p := s.startProgress()
 	defer p.stop()
@@ -373,10 +361,4 @@ func (s *sweep) judge() {
 	if s.interrupted && s.code == exitExpected {
 		s.code = exitInterrupted
 	}
-}
-
-// writeFailure prints one failure of a sweep.
-func (s *sweep) writeFailure(p *part, f *harness.Failure) error {
-	again := fmt.Sprintf("%s run %s --seed %d%s", s.again, quote(p.Scenario.Name), f.First.Seed, untilStep(p.Scenario, &f.First, f))
-	return f.Write(s.stdout, again)
 }

@@ -19,7 +19,8 @@ type sweepJSON struct {
 	Goroutines  int              `json:"goroutines"` // then
 	Contents    map[string]int64 `json:"contents"`   // over all scenarios
 	Scenarios   []partJSON       `json:"scenarios"`
-	Findings    []findingJSON    `json:"findings"` // runs that failed alike
+	Findings    []findingJSON    `json:"findings"`          // runs that failed alike
+	Missing     []string         `json:"missing,omitempty"` // the parts that merge --partial did without
 }
 
 type totalsJSON struct {

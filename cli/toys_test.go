@@ -220,6 +220,17 @@ func toys() []*harness.Scenario {
 	}
 }
 
+// doubtful returns scenarios that fail a sweep although each of their runs is valid.
+func doubtful() []*harness.Scenario {
+	fixed := toy("demo/fixed", "A demonstration without its bug.", counts, nil)
+	fixed.Anomaly = `always "broken"`
+	idle := toy("toy/idle", "A scenario whose review objects.", counts, nil)
+	idle.Review = func(*harness.Tally) []harness.Remark {
+		return []harness.Remark{{Summary: "idle", Detail: "no operation succeeded", Fails: true}}
+	}
+	return []*harness.Scenario{fixed, idle}
+}
+
 // dice is a study whose means are known.
 var dice = &studies.Study{
 	Name: "toy/dice", Doc: "Roll dice.", Seeds: 100,

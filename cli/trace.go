@@ -19,18 +19,18 @@ import (
 func (a *app) traceCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "trace FILE [--from-step K] [--to-step K] [--node NODE] [--json]",
-		Short: "Print a recorded run, or a part of it.",
-		Long: `Print a recorded run: a header, then a line per step with its number, time, node, kind, what it was, and what it
-changed in the node's state. A part costs no more to read than it is long.`,
+		Short: "Print the steps of a trace.",
+		Long: `Print a trace: a header, then one line per step with its number, time, node, kind, payload and the change in the node's
+state. Printing a range of steps reads only that part of the file.`,
 		Example: a.examples(
-			"run {scenario} --seed 7 --trace 7.trace", "records a run",
-			"trace 7.trace", "all of it",
-			"trace 7.trace --from-step 1800 --to-step 1893", "a part",
-			"trace 7.trace --node n1", "what n1 went through"),
+			"run {scenario} --seed 7 --trace 7.trace", "record a trace",
+			"trace 7.trace", "print all steps",
+			"trace 7.trace --from-step 1800 --to-step 1893", "print a range",
+			"trace 7.trace --node n1", "print the steps of n1"),
 	}
 	window := newWindow(c, "print")
-	node := newOption(c, "node", "NODE", "print the steps of this node only: n1, c1, or - for the world", nodeName)
-	asJSON := newSwitch(c, "print JSON: an object for the header, then one per step, a line each")
+	node := newOption(c, "node", "NODE", "print the steps of this node only: n1, c1, or - for the simulator", nodeName)
+	asJSON := newSwitch(c, "print JSON: one line for the header, then one per step")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {
 			return fmt.Errorf("trace takes one file, not %d", len(args))
@@ -91,7 +91,7 @@ func newWindow(c *cobra.Command, do string) stepWindow {
 		}
 		switch {
 		case first > last:
-			err = fmt.Errorf("--from-step %d is after --to-step %d; exchange them", first, last)
+			err = fmt.Errorf("--from-step %d is after --to-step %d; swap them", first, last)
 		case from.given && first > h.Steps:
 			err = fmt.Errorf("--from-step %d is beyond the end: %s has %d steps", first, path, h.Steps)
 		}
@@ -103,7 +103,7 @@ func newWindow(c *cobra.Command, do string) stepWindow {
 func findNode(h *trace.Header, name string) (sim.NodeID, error) {
 	var p nemesis.Plan
 	if err := json.Unmarshal(h.Plan, &p); err != nil {
-		return 0, fmt.Errorf("--node: the trace has no plan that tells its nodes: %w", err)
+		return 0, fmt.Errorf("--node: cannot read the nodes from the plan in the trace: %w", err)
 	}
 	names := []string{h.Name(sim.Nobody)}
 	for i := 1; i <= p.Nodes+p.Clients; i++ {
@@ -111,7 +111,7 @@ func findNode(h *trace.Header, name string) (sim.NodeID, error) {
 	}
 	id := slices.Index(names, name)
 	if id < 0 {
-		return 0, fmt.Errorf("--node: the trace has no %q; there are %s", name, listSome(names))
+		return 0, fmt.Errorf("--node: the trace has no node %q; choose one of %s", name, listSome(names))
 	}
 	return sim.NodeID(id), nil
 }

@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,21 +19,21 @@ import (
 func (a *app) viewCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "view FILE [--from-step K] [--to-step K]",
-		Short: "Show a recorded run in a browser.",
-		Long: `Serve a page that shows a recorded run, at a free port of this machine, until Control-C. No other machine can reach it,
-and no other page. A browser reads the recording by parts, so it may be long; of more than 20 million steps it shows a
-part at a time, at first that which ends with the violation, or with the run.`,
+		Short: "Browse a trace in a web browser.",
+		Long: `Serve an interactive view of a trace on a free local port until Ctrl-C. Other machines and other web pages cannot access
+it. The browser loads the trace in pieces, so long traces work too. Above 20 million steps it shows one range at a time,
+starting with the range that ends at the violation, or at the end of the run.`,
 		Example: a.examples(
-			"run {scenario} --seed 7 --trace 7.trace", "records a run",
-			"view 7.trace", "shows it",
-			"view 7.trace --from-step 1800", "a part, and what is recorded with it"),
+			"run {scenario} --seed 7 --trace 7.trace", "record a trace",
+			"view 7.trace", "browse it",
+			"view 7.trace --from-step 1800", "start at step 1800"),
 	}
 	window := newWindow(c, "show")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {
 			return fmt.Errorf("view takes one file, not %d", len(args))
 		}
-		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+		ctx, stop := interruptContext()
 		defer stop()
 		return a.view(ctx, args[0], window)
 	}
@@ -45,7 +43,7 @@ part at a time, at first that which ends with the violation, or with the run.`,
 // commandsOf are what a page of a recording says to type. Only if the recording is of the plan that its seed draws now can it
 // be repeated from that.
 func (a *app) commandsOf(path string, h *trace.Header) []report.Command {
-	list := []report.Command{{For: "print it", Line: fmt.Sprintf("%s trace %s", a.again, quote(path))}}
+	list := []report.Command{{For: "print the trace", Line: fmt.Sprintf("%s trace %s", a.again, quote(path))}}
 	s, err := a.registry.Find(h.Scenario)
 	if err != nil {
 		return list
@@ -55,7 +53,7 @@ func (a *app) commandsOf(path string, h *trace.Header) []report.Command {
 		return list
 	}
 	source := fmt.Sprintf("%s --seed %d", quote(h.Scenario), h.Seed)
-	again := []report.Command{{For: "repeat it", Line: fmt.Sprintf("%s run %s", a.again, source)}}
+	again := []report.Command{{For: "reproduce", Line: fmt.Sprintf("%s run %s", a.again, source)}}
 	if h.Violated() {
 		again = append(again, explaining(a.again, source, p)...)
 	}
@@ -99,7 +97,7 @@ func (a *app) view(ctx context.Context, path string, window stepWindow) error {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	done := context.AfterFunc(ctx, func() { server.Close() })
 	defer done()
-	fmt.Fprintf(a.stdout, "http://%s/%s shows %s, until Control-C\n", host, query, path)
+	fmt.Fprintf(a.stdout, "http://%s/%s shows %s, until Ctrl-C\n", host, query, path)
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}

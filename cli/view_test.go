@@ -49,7 +49,7 @@ func view(t *testing.T, file string) string {
 	}()
 	line, err := bufio.NewReader(out).ReadString('\n')
 	require.NoError(t, err)
-	require.Regexp(t, `^http://127\.0\.0\.1:\d+/ shows `+regexp.QuoteMeta(file)+`, until Control-C\n$`, line)
+	require.Regexp(t, `^http://127\.0\.0\.1:\d+/ shows `+regexp.QuoteMeta(file)+`, until Ctrl-C\n$`, line)
 	url, _, _ := strings.Cut(line, " ")
 	answer, err := http.Get(url)
 	require.NoError(t, err)

@@ -72,7 +72,7 @@ func TestBadResults(t *testing.T) {
 		{string(data), "{}", "not a tally file: write one with sweep --tally"},
 		{`"tally":1`, `"tally":2`, "tally: 2 is too new; this build reads formats up to 1"},
 		{`"build":"this"`, `"build":"that"`, "build: these results are from that, and this is this"},
-		{`"seeds":"1-3"`, `"seeds":"1-4"`, "raft/deposed: results: these are not those of 4 seeds"},
+		{`"seeds":"1-3"`, `"seeds":"1-4"`, "raft/deposed: results: the counts do not match the 4 seeds"},
 		{`"seeds":"1-3"`, `"seeds":"3-1"`, `raft/deposed: seeds "3-1": "3-1" runs backwards; write 1-3`},
 		{`"seeds":"1-3"`, `"digest":"ab","seeds":"1-3"`, "raft/deposed: these results are of another version of the program"},
 		{`"parts":`, `"sweeps":[{"seeds":"1-3","parts":0}],"parts":`, "sweeps: 3 seeds cannot be split into 0 parts"},
