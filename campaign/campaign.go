@@ -21,9 +21,11 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/results"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -46,25 +48,11 @@ var thisBuild = sync.OnceValue(func() string {
 	return fmt.Sprintf("%s, file %x", harness.ThisBuild(), h.Sum(nil)[:6])
 })
 
-const campaignHelp = `Sweep seeds on this machine and any others, until all are done, the time is over, or you stop it. What has come of them is kept: the same
-command goes on where it was, whatever has ended it. At the end it prints what one sweep over the same seeds would.
+const campaignHelp = `Sweep seeds on this machine and any number of others, until all seeds are done, the time is up, or you interrupt it.
+Progress is saved, so the same command resumes after a crash. At the end it prints the summary of one sweep over those seeds.
 
-Without --nats it starts a server of its own, which only this machine reaches unless you say otherwise. Beyond
-loopback that server needs a token in SEEDBED_TOKEN, and uses TLS with a certificate that workers verify by the token.
-
-Usage:
-  seedbed campaign [SCENARIO…] [--seeds A-B,C | --for TIME] [--workers N] [--dir DIR] [--nats URL | --listen ADDRESS] [--name CAMPAIGN]
-  seedbed campaign status                        how far it is
-  seedbed campaign findings [--ledger URL]       what campaigns have found, also earlier ones
-  seedbed campaign issue ID [--ledger URL]       one of them, as a text for an issue
-
-Examples:
-  seedbed campaign                               all scenarios, until you stop it
-  seedbed campaign raft --seeds 1-1000000        a million seeds of each of them
-  seedbed campaign --nats tls://10.0.0.7:4222    on a server that is there, where others can help
-
-Flags:
-`
+Without --nats it starts its own NATS server, on loopback unless you give --listen. Beyond loopback that server needs a
+token in SEEDBED_TOKEN, and uses TLS with a certificate that workers verify by the token.`
 
 // options are those of the command campaign.
 type options struct {
@@ -73,7 +61,6 @@ type options struct {
 	seeds             string
 	spent             time.Duration
 	workers           int
-	even              bool
 	page              pageOptions
 	certFile, keyFile string
 	certificate       *tls.Certificate // of these files; nil without them
@@ -84,33 +71,49 @@ type options struct {
 // Run is the command campaign.
 func Run(registry *harness.Registry, args []string, stdout, stderr io.Writer) (code int, err error) {
 	var o options
-	names, err := parse(args, campaignHelp, stdout, func(f *pflag.FlagSet) {
-		o.address.flags(f)
-		f.StringVar(&o.name, "name", defaultName, "the campaign's `NAME`, if there are several on one server")
-		f.StringVar(&o.dir, "dir", "campaign", "keep all in this `FOLDER`")
-		f.StringVar(&o.listen, "listen", "", "have the server listen on this `ADDRESS`, such as 0.0.0.0:4222, so that others can help")
-		f.StringVar(&o.seeds, "seeds", "", "the seeds of each scenario, as `A-B,C`; without an end unless given")
-		f.DurationVar(&o.spent, "for", 0, "go on for this `TIME`, such as 8h")
-		f.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "run `N` jobs at once on this machine; it may be 0 if others help")
-		f.BoolVar(&o.even, "even", false, "give all scenarios the same, whatever they show")
-		f.StringVar(&o.page.listen, "http", anyLoopbackPort, "serve a page and metrics for Prometheus at this `ADDRESS`")
-		f.StringSliceVar(&o.page.hosts, "http-host", nil, "serve the page under this host `NAME` too; may be repeated")
-		f.BoolVar(&o.page.insecure, "http-insecure", false, "serve the page without TLS, even beyond loopback")
-		f.StringVar(&o.certFile, "tls-cert", "", "use the certificate in this PEM `FILE` for the server and for --http")
-		f.StringVar(&o.keyFile, "tls-key", "", "the private key of --tls-cert, as a PEM `FILE`")
-		f.StringVar(&o.ledger, "ledger", "", "keep findings in this database, postgres://HOST/NAME or sqlite:FILE, as `URL`; on the server unless given")
-		f.StringVar(&o.notify, "notify", "", "for each new finding run this `COMMAND`, which gets it as JSON, or post it to this URL")
-		f.StringVar(&o.template, "template", "", "what is said of a finding, as a template in this `FILE`: its first line is the title")
-	})
-	if err != nil || names == nil {
+	c := &cobra.Command{
+		Use:  "campaign [SCENARIO…] [--seeds A-B,C | --for TIME] [--workers N] [--dir DIR] [--nats URL | --listen ADDRESS] [--name CAMPAIGN]",
+		Long: campaignHelp, Args: cobra.ArbitraryArgs,
+		Example: cmdline.Examples(
+			"campaign", "all scenarios, until interrupted",
+			"campaign raft --seeds 1-1000000", "a million seeds of each Raft scenario",
+			"campaign --nats tls://10.0.0.7:4222", "on an existing server, where workers can join"),
+	}
+	o.defineFlags(c.PersistentFlags())
+	o.addQueryCommands(c, stdout, stderr)
+	c.RunE = func(_ *cobra.Command, names []string) (err error) {
+		code, err = o.runCampaign(registry, names, stdout, stderr)
+		return err
+	}
+	if err := cmdline.Execute(c, args, stdout, stderr); err != nil {
 		return 2, err
 	}
+	return code, nil
+}
+
+func (o *options) defineFlags(f *pflag.FlagSet) {
+	o.address.flags(f)
+	f.StringVar(&o.name, "name", defaultName, "the campaign's `NAME`, if several share a server")
+	f.StringVar(&o.dir, "dir", "campaign", "the `DIRECTORY` for the campaign's state and results")
+	f.StringVar(&o.listen, "listen", "", "have the server listen on this `ADDRESS`, such as 0.0.0.0:4222, so that workers can join")
+	f.StringVar(&o.seeds, "seeds", "", "the seeds of each scenario, as `A-B,C`; unlimited by default")
+	f.DurationVar(&o.spent, "for", 0, "run for this `TIME`, such as 8h")
+	f.IntVar(&o.workers, "workers", runtime.GOMAXPROCS(0), "run `N` jobs at once on this machine; 0 leaves all to other machines")
+	f.Bool("even", false, "no effect: all scenarios always get equal time")
+	f.StringVar(&o.page.listen, "http", anyLoopbackPort, "serve a status page and Prometheus metrics at this `ADDRESS`")
+	f.StringSliceVar(&o.page.hosts, "http-host", nil, "serve the page under this host `NAME` too; may be repeated")
+	f.BoolVar(&o.page.insecure, "http-insecure", false, "serve the page without TLS, even beyond loopback")
+	f.StringVar(&o.certFile, "tls-cert", "", "use the certificate in this PEM `FILE` for the server and for --http")
+	f.StringVar(&o.keyFile, "tls-key", "", "the private key of --tls-cert, as a PEM `FILE`")
+	f.StringVar(&o.ledger, "ledger", "", "the `URL` of the findings database, postgres://HOST/NAME or sqlite:FILE; by default the server stores them")
+	f.StringVar(&o.notify, "notify", "", "send each new finding as JSON to the input of this `COMMAND`, or POST it to this URL")
+	f.StringVar(&o.template, "template", "", "format findings with the template in this `FILE`; its first line is the title")
+}
+
+func (o *options) runCampaign(registry *harness.Registry, names []string, stdout, stderr io.Writer) (code int, err error) {
 	wanted, err := o.check()
 	if err != nil {
 		return 2, err
-	}
-	if len(names) > 0 && slices.Contains(questions, names[0]) {
-		return o.ask(names, stdout, stderr)
 	}
 	if err := o.checkListeners(); err != nil {
 		return 2, err
@@ -179,7 +182,7 @@ func (o *options) run(
 		return nil, err
 	}
 	defer leave()
-	c := &coordinator{queue: q, even: o.even, say: stderr, crew: map[string]*crewMember{}, began: time.Now()}
+	c := &coordinator{queue: q, say: stderr, crew: map[string]*crewMember{}, began: time.Now()}
 	for _, s := range list {
 		c.goals = append(c.goals, newGoal(s, wanted))
 	}
@@ -338,20 +341,4 @@ func named(name string) error {
 		return fmt.Errorf("--name: %q is no name of a campaign; write letters, digits, - and _", name)
 	}
 	return nil
-}
-
-// parse reads flags. What is left is nil if the help was shown.
-func parse(args []string, help string, stdout io.Writer, define func(f *pflag.FlagSet)) (left []string, err error) {
-	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	f.Usage = func() {}
-	asked := f.BoolP("help", "h", false, "this text")
-	define(f)
-	if err := f.Parse(args); err != nil && !errors.Is(err, pflag.ErrHelp) {
-		return nil, err
-	}
-	if *asked {
-		fmt.Fprint(stdout, help, f.FlagUsages())
-		return nil, nil
-	}
-	return append([]string{}, f.Args()...), nil
 }

@@ -19,7 +19,6 @@ type coordinator struct {
 	*queue
 	id    string // of the campaign: answers for another one are left alone
 	goals []*goal
-	even  bool // all scenarios get the same
 	say   io.Writer
 	cases *casebook
 
@@ -34,11 +33,11 @@ type goal struct {
 	wanted   seeds.Ranges
 	hash     uint64 // of the run of the first one
 	done     *results.Part
-	lost     seeds.Ranges  // that no worker lived through
-	suspects []seeds.Range // jobs that nobody lived through, in halves: one seed may be to blame
-	out      []job         // that are not answered yet
-	pace     time.Duration // of a seed; 0: nobody knows yet
-	effort   effort
+	lost     seeds.Ranges      // that no worker lived through
+	suspects []seeds.Range     // jobs that nobody lived through, in halves: one seed may be to blame
+	out      []job             // that are not answered yet
+	pace     time.Duration     // of a seed; 0: nobody knows yet
+	spent    time.Duration     // by workers, since this coordinator started
 	latest   map[string]uint64 // seed, by the signature of what it found
 	changed  bool              // since it was kept
 }
@@ -171,13 +170,12 @@ func (c *coordinator) take(a *answer) error {
 		return fmt.Errorf("worker %s: %w", a.Worker, err)
 	}
 	part := r.Parts[0]
-	news := g.done.Tally.News(part.Tally)
 	if g.done.Merge(part) != nil { // it came twice
 		return nil
 	}
 	g.lost = g.lost.Without(ran)
 	g.changed = true
-	g.effort.saw(news, part.Wall)
+	g.spent += part.Wall
 	for _, f := range part.Tally.Findings {
 		g.latest[f.Signature] = f.Seeds[len(f.Seeds)-1]
 	}
@@ -222,20 +220,11 @@ func (c *coordinator) handOut(ctx context.Context) error {
 			return nil
 		}
 	}
-	efforts, spent := make([]*effort, len(c.goals)), make([]time.Duration, len(c.goals))
-	for i, g := range c.goals {
-		efforts[i], spent[i] = &g.effort, g.effort.spent
-		for _, j := range g.out {
-			spent[i] += time.Duration(j.Last-j.First+1) * g.pace
-		}
-	}
-	share := shares(efforts, c.even)
 	for n := int(info.NumPending); n < 2+at; n++ {
-		i := neediest(share, spent, func(i int) bool { return len(c.goals[i].missing()) > 0 })
-		if i < 0 {
+		g := pickGoal(c.goals)
+		if g == nil {
 			return nil
 		}
-		g := c.goals[i]
 		j := g.next(c.id, at)
 		if err := c.put(ctx, "jobs", &j, j); isPermanent(err) {
 			return err
@@ -243,9 +232,24 @@ func (c *coordinator) handOut(ctx context.Context) error {
 			return nil
 		}
 		g.out = append(g.out, j)
-		spent[i] += max(time.Duration(j.Last-j.First+1)*g.pace, time.Millisecond)
 	}
 	return nil
+}
+
+// pickGoal gives all scenarios equal time: it returns the unfinished goal that has had the least, counting the jobs under way.
+// It returns nil if all seeds are handed out.
+func pickGoal(goals []*goal) (picked *goal) {
+	var least time.Duration
+	for _, g := range goals {
+		spent := g.spent
+		for _, j := range g.out {
+			spent += max(time.Duration(j.Last-j.First+1)*g.pace, time.Millisecond)
+		}
+		if (picked == nil || spent < least) && len(g.missing()) > 0 {
+			picked, least = g, spent
+		}
+	}
+	return picked
 }
 
 // next is a job of about the right length.

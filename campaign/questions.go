@@ -10,36 +10,44 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"github.com/spf13/cobra"
 )
 
-// questions are what the command campaign answers instead of sweeping.
-var questions = []string{"status", "findings", "issue"}
-
-// ask answers a question.
-func (o *options) ask(names []string, stdout, stderr io.Writer) (code int, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	switch {
-	case names[0] == "status":
-		err = o.printStatus(ctx, stdout, stderr)
-	case names[0] == "findings":
-		err = o.readLedger(ctx, stderr, func(_ ledger, list []*Entry) error {
-			if len(list) == 0 {
-				fmt.Fprintln(stdout, "nothing was found yet")
+// addQueryCommands adds the subcommands that inspect a campaign instead of running it.
+func (o *options) addQueryCommands(parent *cobra.Command, stdout, stderr io.Writer) {
+	add := func(use, short string, flags []string, run func(ctx context.Context, args []string) error) {
+		c := &cobra.Command{Use: use, Short: short, RunE: func(_ *cobra.Command, args []string) error {
+			if _, err := o.check(); err != nil {
+				return err
 			}
-			return writeEntries(stdout, list)
-		})
-	case len(names) != 2:
-		err = errors.New("issue takes the id of one finding, as campaign findings has it")
-	default:
-		err = o.readLedger(ctx, stderr, func(l ledger, list []*Entry) error {
-			return o.printIssue(ctx, l, list, names[1], stdout)
-		})
+			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+			defer cancel()
+			return run(ctx, args)
+		}}
+		// A subcommand accepts all flags of the campaign. Its help lists only these copies, which set the same variables.
+		for _, name := range append(flags, "dir", "nats", "creds", "ca") {
+			c.Flags().AddFlag(new(*parent.PersistentFlags().Lookup(name)))
+		}
+		parent.AddCommand(c)
 	}
-	if err != nil {
-		return 2, err
-	}
-	return 0, nil
+	add("status [--dir DIR | --nats URL]", "Show the campaign's progress.", []string{"name"},
+		func(ctx context.Context, _ []string) error { return o.printStatus(ctx, stdout, stderr) })
+	add("findings [--ledger URL]", "List the findings of this and earlier campaigns.", []string{"ledger"},
+		func(ctx context.Context, _ []string) error {
+			return o.readLedger(ctx, stderr, func(_ ledger, list []*Entry) error {
+				if len(list) == 0 {
+					fmt.Fprintln(stdout, "no findings yet")
+				}
+				return writeEntries(stdout, list)
+			})
+		})
+	add("issue ID [--ledger URL]", "Print a finding as the text of a bug report.", []string{"ledger", "template"},
+		func(ctx context.Context, args []string) error {
+			if len(args) != 1 {
+				return errors.New("issue takes the ID of one finding; campaign findings lists them")
+			}
+			return o.readLedger(ctx, stderr, func(l ledger, list []*Entry) error { return o.printIssue(ctx, l, list, args[0], stdout) })
+		})
 }
 
 func (o *options) printStatus(ctx context.Context, stdout, stderr io.Writer) error {

@@ -8,12 +8,12 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 )
 
 // Status is how far a campaign is.
@@ -30,16 +30,17 @@ type Status struct {
 
 // ScenarioStatus is how far a scenario is.
 type ScenarioStatus struct {
-	Scenario  string   `json:"scenario"`
-	Seeds     int64    `json:"seeds"`
-	Failed    int64    `json:"failed"` // runs that were not as expected
-	Held      int      `json:"held"`   // of its sometimes,
-	Sometimes int      `json:"sometimes"`
-	Covered   int      `json:"covered"` // of what can come
-	Can       int      `json:"can"`
-	Share     float64  `json:"share"` // of all work, from now on
-	Why       string   `json:"why"`   // it gets that
-	Never     []string `json:"never"`
+	Scenario  string  `json:"scenario"`
+	Seeds     int64   `json:"seeds"`
+	Failed    int64   `json:"failed"` // runs that were not as expected
+	Held      int     `json:"held"`   // of its sometimes,
+	Sometimes int     `json:"sometimes"`
+	Covered   int     `json:"covered"` // of what can come
+	Can       int     `json:"can"`
+	Share     float64 `json:"share"` // of all work; equal for all scenarios
+	// Deprecated: Why explained unequal shares, and is now constant.
+	Why   string   `json:"why"`
+	Never []string `json:"never"`
 }
 
 // WorkerStatus is what a worker does.
@@ -79,14 +80,12 @@ func (m *meter) rate(now time.Time, seeds int64) float64 {
 func (c *coordinator) status() *Status {
 	now := time.Now()
 	s := &Status{Build: thisBuild(), At: now.UTC(), Elapsed: now.Sub(c.began).Seconds(), Findings: c.cases.list()}
-	efforts := make([]*effort, len(c.goals))
-	for i, g := range c.goals {
-		efforts[i] = &g.effort
-	}
-	share := shares(efforts, c.even)
-	for i, g := range c.goals {
+	for _, g := range c.goals {
 		t := g.done.Tally
-		one := ScenarioStatus{Scenario: g.scenario.Name, Seeds: t.Seeds, Failed: t.Seeds - t.Expected, Share: share[i], Why: g.effort.why(c.even), Never: t.Missing()}
+		one := ScenarioStatus{
+			Scenario: g.scenario.Name, Seeds: t.Seeds, Failed: t.Seeds - t.Expected, Never: t.Missing(),
+			Share: 1 / float64(len(c.goals)), Why: "all get the same",
+		}
 		for _, p := range t.Checks.Tallies() {
 			if p.Quantifier == checkers.Sometimes {
 				one.Sometimes++
@@ -141,13 +140,13 @@ func (q *queue) readStatus(ctx context.Context) (*Status, error) {
 
 // write prints the status as tables.
 func (s *Status) write(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "%d seeds, %.0f a second, %d workers, %v ago\n\n", s.Seeds, s.SeedsPerSecond, len(s.Workers), time.Since(s.At).Round(time.Second))
-	fmt.Fprintln(t, "scenario\tseeds\tfailed\tsometimes\tcovered\tshare\twhy")
+	fmt.Fprintf(w, "%d seeds, %.0f per second, %d workers, updated %v ago\n\n", s.Seeds, s.SeedsPerSecond, len(s.Workers), time.Since(s.At).Round(time.Second))
+	var t cmdline.Table
+	t.Add("scenario", "seeds", "failed", "sometimes", "covered")
 	for _, one := range s.Scenarios {
-		fmt.Fprintf(t, "%s\t%d\t%d\t%d/%d\t%d/%d\t%.0f %%\t%s\n", one.Scenario, one.Seeds, one.Failed, one.Held, one.Sometimes, one.Covered, one.Can, 100*one.Share, one.Why)
+		t.Add(one.Scenario, fmt.Sprint(one.Seeds), fmt.Sprint(one.Failed), fmt.Sprintf("%d/%d", one.Held, one.Sometimes), fmt.Sprintf("%d/%d", one.Covered, one.Can))
 	}
-	if err := t.Flush(); err != nil {
+	if err := t.Write(w); err != nil {
 		return err
 	}
 	return writeEntries(w, s.Findings)
@@ -158,10 +157,11 @@ func writeEntries(w io.Writer, list []*Entry) error {
 	if len(list) == 0 {
 		return nil
 	}
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "\nfinding\tstate\truns\tfirst seed\tlast seed\tscenario\tviolates")
+	var t cmdline.Table
+	t.Add()
+	t.Add("finding", "state", "runs", "first seed", "last seed", "scenario", "violates")
 	for _, e := range list {
-		fmt.Fprintf(t, "%s\t%s\t%d\t%d\t%d\t%s\t%s\n", e.ID, e.State, e.Runs, e.First, e.Last, e.Scenario, e.Signature)
+		t.Add(e.ID, string(e.State), fmt.Sprint(e.Runs), fmt.Sprint(e.First), fmt.Sprint(e.Last), e.Scenario, e.Signature)
 	}
-	return t.Flush()
+	return t.Write(w)
 }

@@ -14,82 +14,91 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
-	"github.com/spf13/pflag"
+	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/results"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 )
 
-const workerHelp = `Run seeds for a campaign, wherever it is coordinated. Workers come and go: whatever one has not finished is given to another. All must be of
-the build that the campaign is of.
+const workerHelp = `Run seeds for a campaign that is coordinated elsewhere. Workers may join and leave at any time: unfinished jobs are
+reassigned. Every worker must be the same build as the coordinator.
 
-A campaign's own server is verified by the token in SEEDBED_TOKEN, any other certificate by --ca or the system's roots.
+A campaign's own server is verified by the token in SEEDBED_TOKEN, any other certificate by --ca or the system's roots.`
 
-Usage:
-  seedbed worker --nats URL [--name CAMPAIGN] [--workers N] [--creds FILE] [--ca FILE]
-
-Examples:
-  seedbed worker --nats tls://10.0.0.7:4222                            on each machine that is to help
-  seedbed worker --nats tls://nats.example.com:4222 --creds team.creds
-
-Flags:
-`
+// workerOptions are those of the command worker.
+type workerOptions struct {
+	address
+	name     string
+	slots    int
+	attached bool
+}
 
 // Work is the command worker.
 func Work(registry *harness.Registry, args []string, stdout, stderr io.Writer) (code int, err error) {
-	var a address
-	name, slots, attached := "", 0, false
-	more, err := parse(args, workerHelp, stdout, func(f *pflag.FlagSet) {
-		a.flags(f)
-		f.StringVar(&name, "name", defaultName, "help the `CAMPAIGN` of this name")
-		f.IntVar(&slots, "workers", runtime.GOMAXPROCS(0), "run `N` jobs at once, each in a process of its own")
-		f.BoolVar(&a.tokenTLS, tokenTLSFlag, false, "verify the server by its token, whatever other certificate it has")
-		_ = f.MarkHidden(tokenTLSFlag)
-		f.BoolVar(&attached, "attached", false, "end with the process that has started this one")
-		_ = f.MarkHidden("attached")
-	})
-	switch {
-	case err != nil || more == nil:
-		return 2, err
-	case len(more) > 0:
-		return 2, fmt.Errorf("a worker runs what the campaign says, so %q is too much", more[0])
-	case a.url == "":
-		return 2, errors.New("say where the campaign is, with --nats URL")
-	case slots < 1:
-		return 2, fmt.Errorf("--workers: %d is no number of workers; write one from 1 on", slots)
+	var o workerOptions
+	c := &cobra.Command{
+		Use: "worker --nats URL [--name CAMPAIGN] [--workers N] [--creds FILE] [--ca FILE]", Long: workerHelp,
+		Example: cmdline.Examples(
+			"worker --nats tls://10.0.0.7:4222", "on each additional machine",
+			"worker --nats tls://nats.example.com:4222 --creds team.creds", ""),
+		RunE: func(_ *cobra.Command, args []string) error { return o.runWorker(registry, args, stderr) },
 	}
-	if err := named(name); err != nil {
+	f := c.Flags()
+	o.flags(f)
+	f.StringVar(&o.name, "name", defaultName, "join this `CAMPAIGN`")
+	f.IntVar(&o.slots, "workers", runtime.GOMAXPROCS(0), "run `N` jobs at once, each in its own process")
+	f.BoolVar(&o.tokenTLS, tokenTLSFlag, false, "verify the server by its token, even if it has another certificate")
+	_ = f.MarkHidden(tokenTLSFlag)
+	f.BoolVar(&o.attached, "attached", false, "exit when the parent process does")
+	_ = f.MarkHidden("attached")
+	if err := cmdline.Execute(c, args, stdout, stderr); err != nil {
 		return 2, err
+	}
+	return 0, nil
+}
+
+func (o *workerOptions) runWorker(registry *harness.Registry, args []string, stderr io.Writer) error {
+	switch {
+	case len(args) > 0:
+		return fmt.Errorf("unexpected argument %q: the campaign chooses a worker's scenarios", args[0])
+	case o.url == "":
+		return errors.New("--nats is missing: give the URL of the campaign's server")
+	case o.slots < 1:
+		return fmt.Errorf("--workers: must be at least 1, not %d", o.slots)
+	}
+	if err := named(o.name); err != nil {
+		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if attached {
+	if o.attached {
 		go func() { // the other end is closed when that process ends, however it does
 			_, _ = io.Copy(io.Discard, os.Stdin)
 			stop()
 		}()
 	}
-	c, err := a.connect("seedbed worker", stderr)
+	c, err := o.connect("seedbed worker", stderr)
 	if err != nil {
-		return 2, err
+		return err
 	}
 	defer c.Close()
-	q, err := openQueue(ctx, c, name, stderr)
+	q, err := openQueue(ctx, c, o.name, stderr)
 	if err != nil {
-		return 2, err
+		return err
 	}
-	if !attached { // else who has started it says so
-		fmt.Fprint(stderr, a.plaintextWarning(c))
+	if !o.attached { // otherwise the parent has printed these
+		fmt.Fprint(stderr, o.plaintextWarning(c))
 		fmt.Fprint(stderr, q.offBy(time.Now()))
 	}
-	if slots > 1 {
-		return 0, keepWorkers(ctx, slots, &a, name, stderr)
+	if o.slots > 1 {
+		return keepWorkers(ctx, o.slots, &o.address, o.name, stderr)
 	}
 	host, _ := os.Hostname()
 	w := &worker{queue: q, registry: registry, name: fmt.Sprintf("%s/%d", host, os.Getpid()), known: map[string]bool{}, dog: harness.ExitWatchdog(stderr)}
 	w.sweep = w.sweepJob
-	return 0, w.work(ctx)
+	return w.work(ctx)
 }
 
 // worker runs one job after the other.

@@ -7,6 +7,8 @@ import (
 )
 
 // News is what some runs have shown that others had not.
+//
+// Deprecated: campaigns no longer schedule by novelty, and nothing replaces this type.
 type News struct {
 	Findings int // ways to fail, but for the anomaly of a demonstration
 	Firsts   int // a sometimes, or another thing that can come, which came for the first time
@@ -14,6 +16,8 @@ type News struct {
 }
 
 // News compares what came of other runs of the scenario with this tally.
+//
+// Deprecated: compare Findings and Coverage instead.
 func (t *Tally) News(other *Tally) (n News) {
 	known := make(map[string]bool)
 	for _, f := range t.Findings {

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
-	"github.com/spf13/pflag"
+	"github.com/spf13/cobra"
+
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 )
 
 // Summary describes the command cache in one line.
@@ -18,20 +19,9 @@ const help = Summary + `
 The cache is safe to delete and to share between processes. Damaged files are rebuilt. Above its size limit, the least
 recently used entries are evicted.
 
-Usage:
-  seedbed cache [dir | clean] [--json]
-
-Examples:
-  seedbed cache         the directory, its size and its limit
-  seedbed cache dir     only the directory, for scripts
-  seedbed cache clean   remove everything that no running process uses
-
 Environment:
   SEEDBED_CACHE        the directory; by default seedbed in the user's cache directory
-  SEEDBED_CACHE_SIZE   the limit, such as 500MB or 8GiB; by default 4GiB
-
-Flags:
-`
+  SEEDBED_CACHE_SIZE   the limit, such as 500MB or 8GiB; by default 4GiB`
 
 // report is what the command prints, as JSON or as a table.
 type report struct {
@@ -45,25 +35,32 @@ type report struct {
 }
 
 // Run is the command cache.
-func Run(args []string, stdout, _ io.Writer) (code int, err error) {
-	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-	flags.Usage = func() {}
-	wantsHelp := flags.BoolP("help", "h", false, "this text")
-	asJSON := flags.Bool("json", false, "print JSON: one object")
-	if err := flags.Parse(args); err != nil {
-		return 2, fmt.Errorf("%w; see seedbed cache --help", err)
+func Run(args []string, stdout, stderr io.Writer) (code int, err error) {
+	c := &cobra.Command{
+		Use: "cache [dir | clean] [--json]", Long: help,
+		Example: cmdline.Examples(
+			"cache", "the directory, its size and its limit",
+			"cache dir", "only the directory, for scripts",
+			"cache clean", "remove everything that no running process uses"),
 	}
-	if *wantsHelp {
-		fmt.Fprint(stdout, help, flags.FlagUsages())
-		return 0, nil
+	asJSON := c.Flags().Bool("json", false, "print JSON: one object")
+	c.RunE = func(_ *cobra.Command, args []string) error {
+		return runAction(strings.Join(args, " "), *asJSON, stdout)
 	}
+	if err := cmdline.Execute(c, args, stdout, stderr); err != nil {
+		return 2, err
+	}
+	return 0, nil
+}
+
+func runAction(action string, asJSON bool, stdout io.Writer) error {
 	c, err := Default()
 	if err != nil {
-		return 2, err
+		return err
 	}
 	var removed, entries []usage
 	write := report.writeTable
-	switch action := strings.Join(flags.Args(), " "); action {
+	switch action {
 	case "":
 		entries, err = c.list()
 	case "dir":
@@ -75,16 +72,13 @@ func Run(args []string, stdout, _ io.Writer) (code int, err error) {
 	default:
 		err = fmt.Errorf("unknown argument %q: write cache, cache dir or cache clean", action)
 	}
-	if *asJSON {
+	if err != nil {
+		return err
+	}
+	if asJSON {
 		write = report.writeJSON
 	}
-	if err == nil {
-		err = write(c.summarize(entries, removed), stdout)
-	}
-	if err != nil {
-		return 2, err
-	}
-	return 0, nil
+	return write(c.summarize(entries, removed), stdout)
 }
 
 func (c Cache) summarize(entries, removed []usage) report {
@@ -109,12 +103,12 @@ func (r report) writeDir(w io.Writer) error {
 }
 
 func (r report) writeTable(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(t, "directory\t%s\n", r.Dir)
-	fmt.Fprintf(t, "size\t%s, limit %s\n", formatSize(r.Bytes), formatSize(r.LimitBytes))
-	fmt.Fprintf(t, "programs\t%d, %s\n", r.Programs, formatSize(r.ProgramBytes))
-	fmt.Fprintf(t, "machine code\t%s\n", formatSize(r.MachineCodeBytes))
-	return t.Flush()
+	var t cmdline.Table
+	t.Add("directory", r.Dir)
+	t.Add("size", formatSize(r.Bytes)+", limit "+formatSize(r.LimitBytes))
+	t.Add("programs", fmt.Sprintf("%d, %s", r.Programs, formatSize(r.ProgramBytes)))
+	t.Add("machine code", formatSize(r.MachineCodeBytes))
+	return t.Write(w)
 }
 
 func (r report) writeRemoved(w io.Writer) error {

@@ -8,73 +8,58 @@ import (
 	"os"
 	"time"
 
-	"github.com/spf13/pflag"
+	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 )
 
-const buildHelp = `Compile a main package for simulated nodes. No file of its module changes. Worlds and "try" do this by themselves; the file is for
-who wants to keep it, or to run it elsewhere: a world may name it as its program.
+const buildHelp = `Compile a main package for simulated nodes, without changing any file of its module. Cluster specs and "try" do this
+automatically; use build to keep the binary or to run it elsewhere. A spec can name the file as its program.`
 
-Usage:
-  seedbed build PACKAGE [--output FILE] [--tags TAGS]
+// Descriptions of flags that several commands have.
+const (
+	tagsUsage = "comma-separated build `TAGS`"
+	envUsage  = "set an environment variable, as `NAME=VALUE`; may be repeated"
+)
 
-Examples:
-  seedbed build ./cmd/server                   where the others look for it
-  seedbed build ./cmd/server --output s.wasm   and where you want it
-
-Flags:
-`
-
-// flagsOf reads the flags of a command, which has one package and, if it may, what follows a "--". Without a package it has shown its help.
-func flagsOf(args []string, help string, stdout io.Writer, define func(f *pflag.FlagSet)) (pkg string, rest []string, err error) {
-	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	f.SortFlags = true
-	f.Usage = func() {}
-	asked := f.BoolP("help", "h", false, "this text")
-	define(f)
-	if err := f.Parse(args); err != nil && !errors.Is(err, pflag.ErrHelp) {
-		return "", nil, err
-	}
-	if *asked {
-		fmt.Fprint(stdout, help, f.FlagUsages())
-		return "", nil, nil
-	}
-	given := f.Args()
-	if n := f.ArgsLenAtDash(); n >= 0 {
-		given, rest = given[:n], given[n:]
+// splitPackage returns the one package that a command names, and the arguments that follow "--".
+func splitPackage(c *cobra.Command, args []string) (pkg string, rest []string, err error) {
+	if n := c.ArgsLenAtDash(); n >= 0 {
+		args, rest = args[:n], args[n:]
 	}
 	switch {
-	case len(given) == 0:
+	case len(args) == 0:
 		return "", nil, errors.New("name a main package, such as ./cmd/server")
-	case len(given) > 1:
-		return "", nil, fmt.Errorf("one package at a time, not %q; what the program itself is to get follows --", given)
+	case len(args) > 1:
+		return "", nil, fmt.Errorf("one package at a time, not %q; put the program's own arguments after --", args)
 	}
-	return given[0], rest, nil
+	return args[0], rest, nil
 }
 
 func runBuild(args []string, stdout, stderr io.Writer) (code int, err error) {
 	o := build.Options{Stderr: stderr}
-	o.Package, _, err = flagsOf(args, buildHelp, stdout, func(f *pflag.FlagSet) {
-		f.StringVarP(&o.Output, "output", "o", "", "write the program to this `FILE`")
-		f.StringVar(&o.Tags, "tags", "", "build `TAGS`, with commas between them")
-	})
-	if err != nil {
-		return 2, err
+	c := &cobra.Command{
+		Use: "build PACKAGE [--output FILE] [--tags TAGS]", Long: buildHelp,
+		Example: cmdline.Examples("build ./cmd/server", "into the cache", "build ./cmd/server --output s.wasm", "into a file"),
 	}
-	if o.Package == "" {
-		return 0, nil
+	c.Flags().StringVarP(&o.Output, "output", "o", "", "write the program to this `FILE`")
+	c.Flags().StringVar(&o.Tags, "tags", "", tagsUsage)
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if o.Package, _, err = splitPackage(c, args); err != nil {
+			return err
+		}
+		p, err := compileProgram(o, stdout)
+		if err == nil {
+			fmt.Fprintln(stdout, p.File)
+		}
+		return err
 	}
-	p, err := compile(o, stdout)
-	if err != nil {
-		return 2, err
-	}
-	fmt.Fprintln(stdout, p.File)
-	return 0, nil
+	return 0, cmdline.Execute(c, args, stdout, stderr)
 }
 
-// compile compiles a program, and says so.
-func compile(o build.Options, stdout io.Writer) (*build.Program, error) {
+// compileProgram compiles a program, and prints its size and the time taken.
+func compileProgram(o build.Options, stdout io.Writer) (*build.Program, error) {
 	p, err := build.Build(context.Background(), o)
 	if err != nil {
 		return nil, err

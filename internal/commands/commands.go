@@ -25,6 +25,7 @@ func MainWith(campaign, worker RunFunc) {
 	cli.Program{
 		Scenarios: scenarios.Catalogue().All(), Studies: studies.Catalogue(), Open: OpenSpec,
 		Commands: []cli.Command{
+			{Name: "init", Short: "Write a first cluster spec, or a model with its test.", Run: runInit},
 			{Name: "build", Short: "Compile a Go program for simulated nodes.", Run: runBuild},
 			{Name: "try", Short: "Run a Go program on one simulated node, and report whether it works.", Run: runTry},
 			{Name: "test", Short: "Run Go tests on a simulated machine, once per seed.", Run: runTest},

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// progress tells now and then how far the tests of a package are, as sweeps do. Those that are over soon print none.
+// progress periodically reports how many seeds of a package are done, as sweeps do. Short runs print nothing.
 type progress struct {
 	done, failed atomic.Int64
 	test         atomic.Value // string: the name of one that runs
@@ -19,11 +19,11 @@ const progressEvery = 15 * time.Second
 func (t *testCommand) startProgress(path string) *progress {
 	p := &progress{quit: make(chan struct{})}
 	p.test.Store("")
-	go p.tell(t.build.Stderr, path, t.seeds.Len())
+	go p.printPeriodically(t.build.Stderr, path, t.seeds.Len())
 	return p
 }
 
-func (p *progress) tell(to io.Writer, path string, seeds uint64) {
+func (p *progress) printPeriodically(to io.Writer, path string, seeds uint64) {
 	tick := time.NewTicker(progressEvery)
 	defer tick.Stop()
 	for started := time.Now(); ; {

@@ -3,67 +3,114 @@ package commands
 import (
 	"fmt"
 	"io"
-	"maps"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/suite"
+	"github.com/seedbed-sim/seedbed/internal/junit"
 )
 
-// summary is what came of the seeds of a package.
-type summary struct {
-	runs, failures int
-	first, failure *suite.Run // failure: the first that failed
-	failed         map[string]*failingTest
-	unable         map[string]string // tests, and the programs that they wanted to start
-	tests          bool              // there were some to run
-	unmet          []build.Assertion // have held in no run so far
+// Outcomes of packages and tests, as --json prints them.
+const (
+	outcomePass  = "pass"
+	outcomeFail  = "fail"
+	outcomeSkip  = "skip"  // also a package without tests, and a test that cannot run on a node
+	outcomeError = "error" // the package does not build
+)
+
+// packageResult sums up the runs of a package's tests. Seeds are strings in JSON, since many readers keep only 53 bits of a number.
+type packageResult struct {
+	Package        string           `json:"package"`
+	Outcome        string           `json:"outcome"`
+	Error          string           `json:"error,omitempty"`
+	Runs           int              `json:"runs"`
+	FailedRuns     int              `json:"failed_runs"`
+	Seconds        float64          `json:"seconds"`
+	Tests          []*testResult    `json:"tests,omitempty"`
+	Unmet          []unmetAssertion `json:"unmet_assertions,omitempty"`
+	Nondeterminism string           `json:"nondeterminism,omitempty"`
 }
 
-// failingTest is a test's failures over all seeds.
-type failingTest struct {
-	runs    int
-	first   uint64          // seed
-	causes  map[string]bool // of the failures that were shown
-	reports int
+// testResult sums up the runs of a top-level test, or the failures of the program outside all tests.
+type testResult struct {
+	Name       string        `json:"name"`
+	Outcome    string        `json:"outcome"`
+	FailedRuns int           `json:"failed_runs"`
+	Failures   []testFailure `json:"failures,omitempty"` // the first of each cause
+	Starts     string        `json:"starts,omitempty"`   // a program that it tried to start, which no node can
+
+	causes map[string]bool // of Failures
 }
 
-// mostReports bounds the failures shown of one test, whose subtests may have other names with each seed.
-const mostReports = 20
+type testFailure struct {
+	Seed   uint64 `json:"seed,string"`
+	Report string `json:"report"`
+	Again  string `json:"again"`
+}
 
-// add counts a run, and returns its failures that have a cause which no earlier one had.
-func (s *summary) add(r *suite.Run) (unseen []suite.Failure) {
-	if s.runs++; s.first == nil {
-		s.first = r
+func (f testFailure) String() string { return fmt.Sprintf("%s  again: %s\n", f.Report, f.Again) }
+
+// unmetAssertion is an assertion that has held in no run.
+type unmetAssertion struct {
+	Kind    string `json:"kind"`
+	Message string `json:"message"`
+}
+
+// maxFailures bounds the failures shown of one test, whose subtests may have other names with each seed.
+const maxFailures = 20
+
+// addRun counts a run, and returns its failures that have a new cause. again is the command that reproduces the run.
+func (p *packageResult) addRun(r *suite.Run, again string) (unseen []testFailure) {
+	p.Runs++
+	for _, t := range r.Tests {
+		if strings.Contains(t.Name, "/") { // a subtest
+			continue
+		}
+		if test := p.findTest(t.Name); t.Outcome == "PASS" && test.Outcome == outcomeSkip {
+			test.Outcome = outcomePass
+		}
 	}
-	s.tests = s.tests || len(r.Tests) > 0
-	for _, test := range r.Unable() {
-		s.unable[test.Name] = test.Starts
+	for _, t := range r.Unable() {
+		p.findTest(t.Name).Starts = t.Starts
 	}
-	s.unmet = slices.DeleteFunc(s.unmet, func(a build.Assertion) bool { return r.Held(a.Kind, a.Message) })
-	if r.Passed() {
-		return nil
-	}
-	if s.failures++; s.failure == nil {
-		s.failure = r
+	p.Unmet = slices.DeleteFunc(p.Unmet, func(a unmetAssertion) bool { return r.Held(a.Kind, a.Message) })
+	if !r.Passed() {
+		p.Outcome, p.Unmet = outcomeFail, nil // a failure may have kept tests from running
+		p.FailedRuns++
 	}
 	for _, f := range r.Failures() {
-		test := s.failed[f.Name]
-		if test == nil {
-			test = &failingTest{first: r.Seed, causes: map[string]bool{}}
-			s.failed[f.Name] = test
-		}
-		test.runs++
-		if test.reports < mostReports && slices.ContainsFunc(f.Causes, func(cause string) bool { return !test.causes[cause] }) {
-			test.reports++
-			unseen = append(unseen, f)
+		test := p.findTest(f.Name)
+		test.Outcome = outcomeFail
+		test.FailedRuns++
+		if len(test.Failures) < maxFailures && slices.ContainsFunc(f.Causes, func(cause string) bool { return !test.causes[cause] }) {
+			failure := testFailure{r.Seed, f.Report, again}
+			test.Failures, unseen = append(test.Failures, failure), append(unseen, failure)
 			for _, cause := range f.Causes {
 				test.causes[cause] = true
 			}
 		}
 	}
 	return unseen
+}
+
+// findTest adds the test if it is new. Tests stay sorted by name, since each seed runs them in another order.
+func (p *packageResult) findTest(name string) *testResult {
+	i, found := slices.BinarySearchFunc(p.Tests, name, func(t *testResult, name string) int { return strings.Compare(t.Name, name) })
+	if !found {
+		p.Tests = slices.Insert(p.Tests, i, &testResult{Name: name, Outcome: outcomeSkip, causes: map[string]bool{}})
+	}
+	return p.Tests[i]
+}
+
+func (p *packageResult) exitCode() int {
+	switch {
+	case p.Nondeterminism != "":
+		return 3
+	case p.Outcome == outcomeFail || p.Outcome == outcomeError:
+		return 1
+	}
+	return 0
 }
 
 func countSeeds(n int) string {
@@ -73,34 +120,79 @@ func countSeeds(n int) string {
 	return fmt.Sprintf("%d seeds", n)
 }
 
-// write returns the exit code that the summary comes to.
-func (s *summary) write(w io.Writer, path string, took time.Duration) (code int) {
-	runs := countSeeds(s.runs)
-	if !s.tests {
+func (t *testResult) describeFailures() string {
+	return fmt.Sprintf("fails with %s, first with seed %d", countSeeds(t.FailedRuns), t.Failures[0].Seed)
+}
+
+func (t *testResult) describeStart() string {
+	return "cannot run here: it starts another program, " + t.Starts
+}
+
+func (p *packageResult) writeText(w io.Writer) {
+	runs := countSeeds(p.Runs)
+	if len(p.Tests) == 0 {
 		runs += ", no tests to run"
 	}
-	if s.failures == 0 {
-		fmt.Fprintf(w, "ok    %s  %s (%.1fs)\n", path, runs, took.Seconds())
-	} else {
-		code = 1
-		fmt.Fprintf(w, "FAIL  %s  %d of %s (%.1fs)\n", path, s.failures, runs, took.Seconds())
+	switch {
+	case p.Outcome == outcomeError:
+		text, more, _ := strings.Cut(p.Error, "\n")
+		if more != "" {
+			text += fmt.Sprintf(" (and %d more)", strings.Count(more, "\n")+1)
+		}
+		fmt.Fprintf(w, "FAIL  %s  %s\n", p.Package, text)
+	case p.Outcome == outcomeSkip:
+		fmt.Fprintf(w, "?     %s  has no tests for nodes\n", p.Package)
+	case p.FailedRuns == 0:
+		fmt.Fprintf(w, "ok    %s  %s (%.1fs)\n", p.Package, runs, p.Seconds)
+	default:
+		fmt.Fprintf(w, "FAIL  %s  %d of %s (%.1fs)\n", p.Package, p.FailedRuns, runs, p.Seconds)
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.failed)) {
-		if test := s.failed[name]; s.runs > 1 {
-			fmt.Fprintf(w, "      %s fails with %s, first with seed %d\n", name, countSeeds(test.runs), test.first)
+	for _, t := range p.Tests {
+		if len(t.Failures) > 0 && p.Runs > 1 {
+			fmt.Fprintf(w, "      %s %s\n", t.Name, t.describeFailures())
+		}
+		if t.Starts != "" {
+			fmt.Fprintf(w, "      %s %s\n", t.Name, t.describeStart())
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.unable)) {
-		fmt.Fprintf(w, "      %s cannot run here: it starts another program, %s\n", name, s.unable[name])
+	for _, a := range p.Unmet {
+		never := "was never reached"
+		if a.Kind == "Sometimes" {
+			never = "never held"
+		}
+		fmt.Fprintf(w, "      assertion %s %q %s\n", a.Kind, a.Message, never)
 	}
-	if s.failures == 0 { // a failure may have kept tests from running
-		for _, a := range s.unmet {
-			never := "was never reached"
-			if a.Kind == "Sometimes" {
-				never = "never held"
+	if p.Nondeterminism != "" {
+		fmt.Fprintf(w, "      %s\n", p.Nondeterminism)
+	}
+}
+
+// toJUnit has a case for each test, and one for the package itself. Only that one has a time, since tests run in virtual time.
+func (p *packageResult) toJUnit() junit.Suite {
+	var text strings.Builder
+	p.writeText(&text)
+	whole := junit.Case{Name: "(package)", ClassName: p.Package, Time: junit.Duration(p.Seconds * float64(time.Second)), Output: text.String()}
+	switch {
+	case p.Outcome == outcomeError:
+		whole.Errors = []junit.Problem{{Message: "the tests cannot run", Text: p.Error}}
+	case p.Outcome == outcomeSkip:
+		whole.Skipped = &junit.Problem{Message: "no tests"}
+	case p.Nondeterminism != "":
+		whole.Failures = []junit.Problem{{Message: p.Nondeterminism, Type: "nondeterminism"}}
+	}
+	s := junit.Suite{Name: p.Package, Cases: []junit.Case{whole}}
+	for _, t := range p.Tests {
+		c := junit.Case{Name: t.Name, ClassName: p.Package}
+		for _, f := range t.Failures {
+			c.Failures = append(c.Failures, junit.Problem{Message: t.describeFailures(), Text: f.String()})
+		}
+		if t.Outcome == outcomeSkip {
+			c.Skipped = &junit.Problem{Message: "skipped or interrupted in every run"}
+			if t.Starts != "" {
+				c.Skipped.Message = t.describeStart()
 			}
-			fmt.Fprintf(w, "      assertion %s %q %s\n", a.Kind, a.Message, never)
 		}
+		s.Cases = append(s.Cases, c)
 	}
-	return code
+	return s
 }

@@ -1,8 +1,8 @@
 package commands
 
 import (
-	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,158 +13,135 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/suite"
 	"github.com/seedbed-sim/seedbed/guest/world"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/junit"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 )
 
-const testHelp = `Run the tests of packages on a simulated machine, once per seed. They stay as they are. A seed decides in which order tests and goroutines
-run, what select chooses, how maps are walked, what is drawn at random and how long packets take, and repeats all that.
+const testHelp = `Run unmodified Go tests on a simulated machine, once per seed. The seed determines the order of tests, goroutine scheduling,
+select choices, map iteration, random numbers and network latency, so the same seed reproduces a run exactly.
 
-Packages are named as for "go test": ./store, ./... or an import path; without any, it is the one in this folder. Flags may have one dash or
-two. What follows -args is for the tests.
+Name packages as for "go test": ./store, ./... or an import path; the default is the current directory. Flags take one dash
+or two. Arguments after -args go to the tests.
 
-A test fails if it violates an assertion of package assert or of the Antithesis SDK.
+A test also fails if it violates an assertion of package assert or of the Antithesis SDK.
 
-Exit codes: 0 all pass; 1 a test fails, or a package cannot be compiled; 2 wrong usage, or no package has tests; 3 one seed gave two results.
-
-Usage:
-  seedbed test [FLAGS] [PACKAGES…] [-args ARGUMENTS…]
-
-Examples:
-  seedbed test ./...
-  seedbed test ./store --seeds 1-1000
-  seedbed test ./store -run '^TestTransfer$' --seeds 77 -v
-
-Flags:
-`
+Exit codes: 0 all tests pass; 1 a test fails, or a package does not compile; 2 wrong usage, or no package has tests;
+3 nondeterminism: one seed gave two different runs.`
 
 // testCommand is one invocation of seedbed test.
 type testCommand struct {
-	build    build.Options
-	seeds    seeds.Ranges
-	verbose  bool
-	stop     bool // after the first seed that fails
-	filtered bool // some tests may be left out, so assertions need not be reached
-	suite    suite.Suite
-	again    []string // flags that repeat a run, but for its seed
-	stdout   io.Writer
-	code     int
+	build     build.Options
+	seeds     seeds.Ranges
+	verbose   bool
+	failFast  bool
+	filtered  bool // some tests may be left out, so assertions need not be reached
+	asJSON    bool
+	junitFile string
+	suite     suite.Suite
+	again     []string  // the flags that reproduce a run, except for its seed
+	text      io.Writer // standard output, or standard error if JSON goes there
 }
 
 func runTest(args []string, stdout, stderr io.Writer) (code int, err error) {
-	t := &testCommand{stdout: stdout, build: build.Options{Stderr: stderr, Tests: true}}
-	patterns, err := t.read(args)
-	if err != nil {
-		return 2, err
+	t := &testCommand{text: stdout, build: build.Options{Stderr: stderr, Tests: true}}
+	c := &cobra.Command{
+		Use: "test [FLAGS] [PACKAGES…] [-args ARGUMENTS…]", Long: testHelp,
+		Example: cmdline.Examples(
+			"test ./...", "",
+			"test ./store --seeds 1-1000 --junit report.xml", "",
+			"test ./store -run '^TestTransfer$' --seeds 77 -v", ""),
 	}
-	if patterns == nil { // it has shown its help
-		return 0, nil
-	}
-	packages, err := build.Packages(context.Background(), t.build, patterns)
-	if err != nil {
-		return 2, err
-	}
-	tested := false
-	for _, p := range packages {
-		switch {
-		case p.Folder == "":
-			return 2, p.Err
-		case p.Err != nil:
-			t.fail(p, p.Err)
-		case !p.Tests:
-			fmt.Fprintf(stdout, "?     %s  has no tests for nodes\n", p.Path)
-			continue
-		default:
-			if err := t.test(p); err != nil {
-				t.fail(p, err)
-			}
-		}
-		tested = true
-	}
-	if !tested {
-		return 2, errors.New("no package has tests: name another, or ./... for all")
-	}
-	return t.code, nil
-}
-
-// fail tells of a package whose tests cannot run.
-func (t *testCommand) fail(p build.Package, err error) {
-	text, more, _ := strings.Cut(err.Error(), "\n")
-	if n := strings.Count(more, "\n") + 1; more != "" {
-		text += fmt.Sprintf(" (and %d more)", n)
-	}
-	fmt.Fprintf(t.stdout, "FAIL  %s  %s\n", p.Path, text)
-	t.code = max(t.code, 1)
-}
-
-// read reads the command line, and returns the patterns of packages; none if it has shown its help.
-func (t *testCommand) read(args []string) (patterns []string, err error) {
-	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	f.Usage = func() {}
-	asked := f.BoolP("help", "h", false, "this text")
-	which := f.String("seeds", "1", "run the tests with each of these seeds, such as `1-100,777`")
-	f.BoolVarP(&t.verbose, "verbose", "v", false, "show what all tests print")
-	f.BoolVar(&t.stop, "failfast", false, "stop at the first seed that fails")
-	timeout := f.Duration("timeout", 10*time.Minute, "end tests after this `TIME` of the simulated machine, with their stacks; 0 is a year")
-	f.StringVar(&t.build.Tags, "tags", "", "build `TAGS`, with commas between them")
-	f.StringArrayVar(&t.suite.Env, "env", nil, "a variable of the tests', as `NAME=VALUE`")
-	f.String("run", "", "run only tests whose names match this `REGEXP`, as go test does")
-	f.String("skip", "", "leave out tests whose names match this `REGEXP`")
-	f.Bool("short", false, "have tests take less time, where they know how to")
-	f.String("shuffle", "on", "off keeps the `ORDER` of tests; the seed decides it otherwise")
-	f.Int("parallel", 8, "how many tests that call t.Parallel run at once")
-
-	var own []string
+	c.InitDefaultHelpFlag()
+	t.defineFlags(c.Flags())
+	var testArgs []string
 	if i := slices.IndexFunc(args, func(a string) bool { return a == "-args" || a == "--args" || a == "--" }); i >= 0 {
-		args, own = args[:i], args[i+1:]
+		args, testArgs = args[:i], args[i+1:]
 	}
-	if err := f.Parse(withTwoDashes(f, args)); err != nil && !errors.Is(err, pflag.ErrHelp) {
-		return nil, fmt.Errorf("%w; see seedbed test --help", err)
+	c.RunE = func(c *cobra.Command, patterns []string) error {
+		if err := t.applyFlags(c.Flags(), testArgs); err != nil {
+			return err
+		}
+		if len(patterns) == 0 {
+			patterns = []string{"."}
+		}
+		results, err := t.testPackages(patterns)
+		if err != nil {
+			return err
+		}
+		for _, r := range results {
+			code = max(code, r.exitCode())
+		}
+		return t.writeReports(results, stdout)
 	}
-	if *asked {
-		fmt.Fprint(t.stdout, testHelp, f.FlagUsages())
-		return nil, nil
+	err = cmdline.Execute(c, withTwoDashes(c.Flags(), args), stdout, stderr)
+	return code, err
+}
+
+func (t *testCommand) defineFlags(f *pflag.FlagSet) {
+	f.String("seeds", "1", "run the tests with each of these `SEEDS`, such as 1-100,777")
+	f.BoolVarP(&t.verbose, "verbose", "v", false, "show the output of all tests")
+	f.BoolVar(&t.failFast, "failfast", false, "stop at the first seed that fails")
+	f.BoolVar(&t.asJSON, "json", false, "print the results as one JSON object, and the usual output on standard error")
+	f.StringVar(&t.junitFile, "junit", "", "also write the results to this `FILE` as JUnit XML")
+	f.DurationVar(&t.suite.Timeout, "timeout", 10*time.Minute, "panic with all stacks after this much virtual `TIME`; 0 means a year")
+	f.StringVar(&t.build.Tags, "tags", "", tagsUsage)
+	f.StringArrayVar(&t.suite.Env, "env", nil, envUsage)
+	f.String("run", "", "run only the tests that match this `REGEXP`, as go test does")
+	f.String("skip", "", "skip the tests that match this `REGEXP`")
+	f.Bool("short", false, "tell long-running tests to shorten their run time")
+	f.String("shuffle", "on", "the `MODE` on lets the seed order the tests; off keeps the source order")
+	f.Int("parallel", 8, "run up to `N` tests that call t.Parallel at once")
+}
+
+// applyFlags derives the arguments of the test binary, and those of the command that reproduces a run.
+func (t *testCommand) applyFlags(f *pflag.FlagSet, testArgs []string) (err error) {
+	if t.seeds, err = seeds.Parse(f.Lookup("seeds").Value.String()); err != nil {
+		return err
 	}
-	if t.seeds, err = seeds.Parse(*which); err != nil {
-		return nil, err
+	if t.asJSON {
+		t.text = t.build.Stderr
 	}
-	t.suite.Timeout = *timeout
+	if t.junitFile != "" { // found out now, rather than after an hour of tests
+		if _, err := os.Stat(filepath.Dir(t.junitFile)); err != nil {
+			return fmt.Errorf("--junit: %w", err)
+		}
+	}
 	t.filtered = f.Changed("run") || f.Changed("skip")
 	for _, name := range []string{"run", "skip", "short", "shuffle", "parallel"} {
 		t.suite.Args = append(t.suite.Args, "-test."+name+"="+f.Lookup(name).Value.String())
 	}
-	t.suite.Args = append(t.suite.Args, own...)
+	t.suite.Args = append(t.suite.Args, testArgs...)
 	f.Visit(func(g *pflag.Flag) {
 		switch value := g.Value.String(); {
-		case slices.Contains([]string{"seeds", "verbose", "failfast"}, g.Name):
+		case slices.Contains([]string{"seeds", "verbose", "failfast", "json", "junit"}, g.Name):
 		case g.Name == "env":
 			for _, e := range t.suite.Env {
-				t.again = append(t.again, "--env", quote(e))
+				t.again = append(t.again, "--env", cmdline.Quote(e))
 			}
 		case value == "true":
 			t.again = append(t.again, "--"+g.Name)
 		default:
-			t.again = append(t.again, "--"+g.Name, quote(value))
+			t.again = append(t.again, "--"+g.Name, cmdline.Quote(value))
 		}
 	})
-	if len(own) > 0 {
+	if len(testArgs) > 0 {
 		t.again = append(t.again, "-args")
-		for _, a := range own {
-			t.again = append(t.again, quote(a))
+		for _, a := range testArgs {
+			t.again = append(t.again, cmdline.Quote(a))
 		}
 	}
-	if patterns = f.Args(); len(patterns) == 0 {
-		patterns = []string{"."}
-	}
-	return patterns, nil
+	return nil
 }
 
-// withTwoDashes has flags such as -run be what they are for "go test".
+// withTwoDashes rewrites flags such as -run, so that they mean what they do for "go test".
 func withTwoDashes(f *pflag.FlagSet, args []string) []string {
 	args = slices.Clone(args)
 	for i, a := range args {
@@ -176,17 +153,53 @@ func withTwoDashes(f *pflag.FlagSet, args []string) []string {
 	return args
 }
 
-// quote makes a text one word of a shell's command line.
-func quote(text string) string {
-	if text != "" && !strings.ContainsFunc(text, func(c rune) bool { return strings.ContainsRune(" \t\n'\"\\$&|;<>()*?[]#~`{}!^", c) }) {
-		return text
+func (t *testCommand) testPackages(patterns []string) (results []*packageResult, err error) {
+	packages, err := build.Packages(context.Background(), t.build, patterns)
+	if err != nil {
+		return nil, err
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	for _, p := range packages {
+		if p.Folder == "" {
+			return nil, p.Err
+		}
+		result, started, err := &packageResult{Package: p.Path, Outcome: outcomeSkip}, time.Now(), p.Err
+		if err == nil && p.Tests {
+			err = t.testPackage(p, result)
+		}
+		if err != nil {
+			result.Outcome, result.Error = outcomeError, err.Error()
+		}
+		result.Seconds = time.Since(started).Seconds()
+		result.writeText(t.text)
+		results = append(results, result)
+	}
+	if !slices.ContainsFunc(results, func(r *packageResult) bool { return r.Outcome != outcomeSkip }) {
+		return nil, errors.New("no package has tests: name another, or ./... for all")
+	}
+	return results, nil
 }
 
-// test runs the tests of one package, and says what came of them.
-func (t *testCommand) test(p build.Package) error {
-	started := time.Now()
+func (t *testCommand) writeReports(results []*packageResult, stdout io.Writer) error {
+	if t.asJSON {
+		e := json.NewEncoder(stdout)
+		e.SetEscapeHTML(false)
+		e.SetIndent("", "  ")
+		if err := e.Encode(map[string][]*packageResult{"packages": results}); err != nil {
+			return err
+		}
+	}
+	if t.junitFile == "" {
+		return nil
+	}
+	var suites []junit.Suite
+	for _, r := range results {
+		suites = append(suites, r.toJUnit())
+	}
+	return junit.WriteFile(t.junitFile, suites)
+}
+
+// testPackage compiles the tests of one package, and runs them with all seeds.
+func (t *testCommand) testPackage(p build.Package, result *packageResult) error {
 	o := t.build
 	o.Package = p.Path
 	built, err := build.Build(context.Background(), o)
@@ -202,41 +215,47 @@ func (t *testCommand) test(p build.Package) error {
 	if s.Files, err = suite.Files(p.Path, p.Folder, p.Module); err != nil {
 		return err
 	}
-	sum := summary{failed: map[string]*failingTest{}, unable: map[string]string{}}
-	if !t.filtered {
-		sum.unmet = slices.Clone(built.Assertions)
-	}
-	progress := t.startProgress(p.Path)
-	defer progress.stop()
-	s.Begins = func(test string) { progress.test.Store(test) }
-	for r := range s.Runs(t.seeds.All(), min(runtime.GOMAXPROCS(0), int(min(t.seeds.Len(), 1<<20)))) {
-		unseen := sum.add(r)
-		progress.done.Add(1)
-		if !r.Passed() {
-			progress.failed.Add(1)
-		}
-		if t.verbose {
-			fmt.Fprintf(t.stdout, "=== SEED  %d\n%s\n", r.Seed, strings.Join(r.Lines, "\n"))
-		}
-		for _, f := range unseen {
-			fmt.Fprintf(t.stdout, "%s  again: %s\n", f.Report, t.repeat(p, r.Seed))
-		}
-		if t.stop && !r.Passed() {
-			break
+	if result.Outcome = outcomePass; !t.filtered {
+		for _, a := range built.Assertions {
+			result.Unmet = append(result.Unmet, unmetAssertion{a.Kind, a.Message})
 		}
 	}
-	t.code = max(t.code, sum.write(t.stdout, p.Path, time.Since(started)))
-	if one := cmp.Or(sum.failure, sum.first); sum.runs > 1 || !one.Passed() {
-		if again := s.Run(one.Seed); again.Hash != one.Hash {
-			fmt.Fprintf(t.stdout, "      seed %d gave two results: %x and %x\n", one.Seed, one.Hash, again.Hash)
-			t.code = 3
-		}
-	}
+	t.runSeeds(p, &s, result)
 	return nil
 }
 
-// repeat is the command that repeats a run. It runs all its tests, since those before a failure decide what the failing one draws.
-func (t *testCommand) repeat(p build.Package, seed uint64) string {
+// runSeeds prints failures as they occur. It ends by rerunning the first failure, or else the first seed, to check determinism.
+func (t *testCommand) runSeeds(p build.Package, s *suite.Suite, result *packageResult) {
+	progress := t.startProgress(p.Path)
+	defer progress.stop()
+	s.Begins = func(test string) { progress.test.Store(test) }
+	var sample *suite.Run
+	for r := range s.Runs(t.seeds.All(), min(runtime.GOMAXPROCS(0), int(min(t.seeds.Len(), 1<<20)))) {
+		if sample == nil || sample.Passed() && !r.Passed() {
+			sample = r
+		}
+		if t.verbose {
+			fmt.Fprintf(t.text, "=== SEED  %d\n%s\n", r.Seed, strings.Join(r.Lines, "\n"))
+		}
+		for _, f := range result.addRun(r, t.formatAgain(p, r.Seed)) {
+			fmt.Fprint(t.text, f)
+		}
+		progress.done.Store(int64(result.Runs))
+		progress.failed.Store(int64(result.FailedRuns))
+		if t.failFast && !r.Passed() {
+			break
+		}
+	}
+	if result.Runs > 1 || !sample.Passed() {
+		if again := s.Run(sample.Seed); again.Hash != sample.Hash {
+			result.Outcome = outcomeFail
+			result.Nondeterminism = fmt.Sprintf("seed %d is nondeterministic: its runs have the hashes %x and %x", sample.Seed, sample.Hash, again.Hash)
+		}
+	}
+}
+
+// formatAgain returns the command that reproduces a run. It runs all tests, since those before a failure affect its random draws.
+func (t *testCommand) formatAgain(p build.Package, seed uint64) string {
 	name := p.Path
 	if here, err := os.Getwd(); err == nil {
 		if below, err := filepath.Rel(here, p.Folder); err == nil && filepath.IsLocal(below) {

@@ -1,6 +1,10 @@
 package commands
 
 import (
+	"encoding/json"
+	"encoding/xml"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -81,4 +85,52 @@ func TestCrashesSpareBystanders(t *testing.T) {
 		reports, _ := testMixed(t, 1, "--seeds", "1-3", "--env", "CASE="+name)
 		requireReports(t, reports, pattern)
 	}
+}
+
+func TestJSONAndJUnitAgree(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "report.xml")
+	var stdout, stderr strings.Builder
+	code, err := runTest([]string{"./testdata/mixed", "--env", "CASE=assert", "-json", "--junit", file}, &stdout, &stderr)
+	require.NoError(t, err)
+	require.Equal(t, 1, code)
+
+	var report struct{ Packages []packageResult }
+	require.NoError(t, json.Unmarshal([]byte(stdout.String()), &report))
+	require.Len(t, report.Packages, 1)
+	assert.Equal(t, outcomeFail, report.Packages[0].Outcome)
+	outcomes, inJSON := map[string]int{}, map[string]string{}
+	for _, test := range report.Packages[0].Tests {
+		outcomes[test.Outcome]++
+		for _, f := range test.Failures {
+			assert.Equal(t, "seedbed test ./testdata/mixed --seeds 1 --env CASE=assert", f.Again)
+			assert.Contains(t, stderr.String(), f.String())
+			inJSON[test.Name] = f.String()
+		}
+	}
+	assert.Equal(t, 3, outcomes[outcomeFail])
+	assert.Positive(t, outcomes[outcomePass])
+
+	var junit struct {
+		Cases []struct {
+			Name    string `xml:"name,attr"`
+			Failure string `xml:"failure"`
+		} `xml:"testsuite>testcase"`
+	}
+	data, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, xml.Unmarshal(data, &junit))
+	require.Len(t, junit.Cases, len(report.Packages[0].Tests)+1)
+	for _, c := range junit.Cases {
+		assert.Equal(t, inJSON[c.Name], c.Failure, c.Name)
+	}
+}
+
+func TestJUnitReportsProblemsOfThePackage(t *testing.T) {
+	broken := &packageResult{Package: "p", Outcome: outcomeError, Error: "undefined: x"}
+	assert.Equal(t, "undefined: x", broken.toJUnit().Cases[0].Errors[0].Text)
+	assert.Equal(t, 1, broken.exitCode())
+
+	unstable := &packageResult{Package: "p", Outcome: outcomeFail, Nondeterminism: "seed 1 is nondeterministic"}
+	assert.Equal(t, unstable.Nondeterminism, unstable.toJUnit().Cases[0].Failures[0].Message)
+	assert.Equal(t, 3, unstable.exitCode())
 }

@@ -9,30 +9,21 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/pflag"
+	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/world"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-const tryHelp = `Compile a main package, run it on one node of a quiet world for 30 virtual seconds, stop it with SIGTERM, and say what works, what cannot run,
-and what brings it in. What follows -- are the program's arguments.
+const tryHelp = `Compile a main package, run it on one node without faults for 30 virtual seconds, and stop it with SIGTERM. The report
+lists the features that cannot run on a node, and the imports responsible. Arguments after -- go to the program.
 
-Exit codes: 0 it runs; 1 it has ended by itself with an error; 2 it cannot be compiled for nodes.
-
-Usage:
-  seedbed try PACKAGE [--tags TAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]
-
-Examples:
-  seedbed try ./cmd/server
-  seedbed try ./cmd/server -- -id n1 -listen :8080
-
-Flags:
-`
+Exit codes: 0 the program runs; 1 it exited with an error; 2 it cannot be compiled for nodes.`
 
 const (
 	tried   = 30 * time.Second
@@ -43,16 +34,25 @@ const (
 
 func runTry(args []string, stdout, stderr io.Writer) (code int, err error) {
 	o := build.Options{Stderr: stderr}
-	var env []string
-	var rest []string
-	o.Package, rest, err = flagsOf(args, tryHelp, stdout, func(f *pflag.FlagSet) {
-		f.StringVar(&o.Tags, "tags", "", "build `TAGS`, with commas between them")
-		f.StringArrayVar(&env, "env", nil, "a variable of the program's, as `NAME=VALUE`")
-	})
-	if err != nil || o.Package == "" {
-		return 0, err
+	var t trial
+	c := &cobra.Command{
+		Use: "try PACKAGE [--tags TAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]", Long: tryHelp,
+		Example: cmdline.Examples("try ./cmd/server", "", "try ./cmd/server -- -id n1 -listen :8080", ""),
 	}
-	built, err := compile(o, stdout)
+	c.Flags().StringVar(&o.Tags, "tags", "", tagsUsage)
+	c.Flags().StringArrayVar(&t.env, "env", nil, envUsage)
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if o.Package, t.args, err = splitPackage(c, args); err == nil {
+			code, err = t.tryPackage(o, stdout)
+		}
+		return err
+	}
+	err = cmdline.Execute(c, args, stdout, stderr)
+	return code, err
+}
+
+func (t *trial) tryPackage(o build.Options, stdout io.Writer) (code int, err error) {
+	built, err := compileProgram(o, stdout)
 	if err != nil {
 		return 2, err
 	}
@@ -68,16 +68,18 @@ func runTry(args []string, stdout, stderr io.Writer) (code int, err error) {
 	for _, obstacle := range obstacles {
 		fmt.Fprintf(stdout, "cannot run: %s\n", obstacle)
 	}
-	t := trial{name: filepath.Base(built.Package), args: rest, env: env}
-	t.run(program)
-	t.report(stdout)
+	t.name = filepath.Base(built.Package)
+	t.runProgram(program)
+	t.writeReport(stdout)
 	if t.code != 0 {
 		return 1, nil
 	}
-	if t.state.Runs {
-		t.suggest(stdout, o.Package)
+	if !t.state.Runs {
+		fmt.Fprintln(stdout, "standard input was empty; if the program is a Maelstrom node, see docs/maelstrom.md")
+	} else if _, err := os.Stat("seedbed.yaml"); err == nil {
+		fmt.Fprintln(stdout, "next: seedbed sweep seedbed.yaml")
 	} else {
-		fmt.Fprintf(stdout, "standard input was empty; if it reads messages there, as Maelstrom's nodes do: see docs/maelstrom.md\n")
+		fmt.Fprintf(stdout, "next: seedbed init --program %s\n", cmdline.Quote(o.Package))
 	}
 	return 0, nil
 }
@@ -96,7 +98,7 @@ type trial struct {
 	stopped time.Duration // how long it took to stop; 0 if it did not
 }
 
-func (t *trial) run(program *guest.Program) {
+func (t *trial) runProgram(program *guest.Program) {
 	const node = 1
 	var disk *disksim.Disk
 	w := sim.New(sim.Config{Seed: 1, Disk: func(id sim.NodeID) sim.Storage {
@@ -136,59 +138,36 @@ func (t *trial) run(program *guest.Program) {
 	}
 }
 
-func (t *trial) report(w io.Writer) {
-	fmt.Fprintf(w, "%s of a quiet world took %s of processor time\n", tried, t.cpu.Round(time.Millisecond))
+func (t *trial) writeReport(w io.Writer) {
+	fmt.Fprintf(w, "%s without faults took %s of CPU time\n", tried, t.cpu.Round(time.Millisecond))
 	if t.state.Runs {
 		fmt.Fprintf(w, "  it runs\n")
 	} else {
-		fmt.Fprintf(w, "  it has ended with code %d%s\n", t.state.Code, because(t.state.Why))
+		fmt.Fprintf(w, "  it exited with code %d%s\n", t.state.Code, formatCause(t.state.Why))
 	}
 	if len(t.state.Listens) > 0 {
-		fmt.Fprintf(w, "  it listens at %s\n", strings.Trim(fmt.Sprint(t.state.Listens), "[]"))
+		fmt.Fprintf(w, "  it listens on %s\n", strings.Trim(fmt.Sprint(t.state.Listens), "[]"))
 	}
 	if t.disk.Syncs > 0 {
-		fmt.Fprintf(w, "  it has synced its files %d times\n", t.disk.Syncs)
+		fmt.Fprintf(w, "  it synced its files %d times\n", t.disk.Syncs)
 	}
 	switch {
 	case t.stopped > 0:
-		fmt.Fprintf(w, "  SIGTERM ended it within %s\n", t.stopped.Round(time.Millisecond))
+		fmt.Fprintf(w, "  SIGTERM stopped it within %s\n", t.stopped.Round(time.Millisecond))
 	case t.state.Runs:
-		fmt.Fprintf(w, "  SIGTERM did not end it within %s\n", toStop)
+		fmt.Fprintf(w, "  SIGTERM did not stop it within %s\n", toStop)
 	}
 	if t.printed > 0 {
-		fmt.Fprintf(w, "  it has printed, of %d lines the last:\n", t.printed)
+		fmt.Fprintf(w, "  it printed %d lines, ending with:\n", t.printed)
 		for _, line := range t.lines {
 			fmt.Fprintf(w, "    %s\n", line)
 		}
 	}
 }
 
-func because(why string) string {
+func formatCause(why string) string {
 	if why == "" {
 		return ""
 	}
 	return ": " + why
-}
-
-// suggest shows what a world of the program could be.
-func (t *trial) suggest(w io.Writer, pkg string) {
-	if _, err := os.Stat("seedbed.yaml"); err == nil {
-		fmt.Fprintf(w, "next: seedbed sweep seedbed.yaml\n")
-		return
-	}
-	port := 8080
-	if len(t.state.Listens) > 0 {
-		port = int(t.state.Listens[0])
-	}
-	fmt.Fprintf(w, `next: write this to seedbed.yaml, with what your clients ask for, and run "seedbed sweep seedbed.yaml"
-
-program: %s
-nodes: 3
-args: %s
-clients:
-  port: %d
-  operations:
-    put: PUT /keys/{key}
-    get: GET /keys/{key}
-`, pkg, strings.ReplaceAll(strings.Join(t.args, " "), "n1", "{name}"), port)
 }

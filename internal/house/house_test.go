@@ -78,13 +78,14 @@ var rules = []rule{
 		others: "pgregory.net/rapid"},
 	{pkg: "cli", ours: "studies harness report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
-	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/seeds", others: "github.com/spf13/pflag"},
+	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
+		others: "github.com/spf13/cobra github.com/spf13/pflag"},
 	{pkg: "cmd/seedbed", ours: "internal/commands"},
 	{pkg: "cmd/seedbed-guest", ours: "internal/commands"},
 
 	// Campaigns, which link a server and databases, apart from all others.
-	{pkg: "campaign", ours: "harness checkers trace internal/results internal/seeds",
-		others: "github.com/nats-io github.com/jackc/pgx github.com/ncruces/go-sqlite3 github.com/VictoriaMetrics/metrics github.com/klauspost/compress github.com/spf13/pflag"},
+	{pkg: "campaign", ours: "harness checkers trace internal/cmdline internal/results internal/seeds",
+		others: "github.com/nats-io github.com/jackc/pgx github.com/ncruces/go-sqlite3 github.com/VictoriaMetrics/metrics github.com/klauspost/compress github.com/spf13/cobra github.com/spf13/pflag"},
 	{pkg: "cmd/seedbed-campaign", ours: "campaign scenarios harness internal/commands"},
 
 	// Suites that any implementation of a port is tested with, and odd values.
@@ -99,7 +100,8 @@ var rules = []rule{
 	{pkg: "internal/seeds"},
 	{pkg: "internal/cmdline", others: "github.com/spf13/cobra"},
 	{pkg: "internal/junit", ours: "trace"},
-	{pkg: "internal/cache", others: "github.com/spf13/pflag"},
+	{pkg: "internal/cache", ours: "internal/cmdline", others: "github.com/spf13/cobra"},
+	{pkg: "internal/scaffold", ours: "internal/cmdline"},
 	{pkg: "internal/results", ours: "harness internal/seeds"},
 	{pkg: "internal/lint", others: "golang.org/x/tools"},
 	{pkg: "internal/measured", ours: "harness/measure internal/race", others: suites + " github.com/spf13/pflag"},
