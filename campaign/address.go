@@ -30,15 +30,15 @@ const tokenTLSFlag = "token-tls"
 // tokenVariable has the token of the server; workers that are started here get it from there, too.
 const tokenVariable = "SEEDBED_TOKEN"
 
-func (a *address) flags(f *pflag.FlagSet) {
-	f.StringVar(&a.url, "nats", "", "use the NATS server at this `URL`, which has JetStream; its token may be in "+tokenVariable)
-	f.StringVar(&a.creds, "creds", "", "log in with this `FILE` of credentials")
+func (a *address) defineFlags(f *pflag.FlagSet) {
+	f.StringVar(&a.url, "nats", "", "use the NATS server (with JetStream) at this `URL`; a token is read from "+tokenVariable)
+	f.StringVar(&a.creds, "creds", "", "authenticate with the credentials in this `FILE`")
 	f.StringVar(&a.ca, "ca", "", "trust the certificates in this `FILE`")
 	a.token = os.Getenv(tokenVariable)
 }
 
-// args are the flags that lead another process there.
-func (a *address) args() (list []string) {
+// formatArgs are the flags that lead another process there.
+func (a *address) formatArgs() (list []string) {
 	for _, f := range [][2]string{{"--nats", a.url}, {"--creds", a.creds}, {"--ca", a.ca}} {
 		if f[1] != "" {
 			list = append(list, f[0], f[1])
@@ -65,10 +65,10 @@ func (a *address) connect(name string, say io.Writer) (*nats.Conn, error) {
 		nats.Name(name), nats.MaxReconnects(-1), nats.ReconnectWait(time.Second), nats.Timeout(5 * time.Second),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
 			if err != nil {
-				fmt.Fprintf(say, "%s does not answer; it is tried again until it does, and nothing is lost\n", a)
+				fmt.Fprintf(say, "%s is unreachable; retrying until it is back, and no results are lost\n", a)
 			}
 		}),
-		nats.ReconnectHandler(func(*nats.Conn) { fmt.Fprintf(say, "%s answers again\n", a) }),
+		nats.ReconnectHandler(func(*nats.Conn) { fmt.Fprintf(say, "%s is reachable again\n", a) }),
 	}
 	c, err := a.dial(options...)
 	// With --ca the user has said whom to trust, and without a token there is nothing to verify by.
@@ -77,7 +77,7 @@ func (a *address) connect(name string, say io.Writer) (*nats.Conn, error) {
 		c, err = a.dial(options...)
 	}
 	if err != nil {
-		return nil, a.explain(err)
+		return nil, a.explainConnectError(err)
 	}
 	return c, nil
 }
@@ -97,16 +97,16 @@ func (a *address) dial(options ...nats.Option) (*nats.Conn, error) {
 	return nats.Connect(a.url, options...)
 }
 
-// explain says why a connection failed, and what to do about it.
-func (a *address) explain(err error) error {
+// explainConnectError says why a connection failed, and what to do about it.
+func (a *address) explainConnectError(err error) error {
 	untrusted := new(tls.CertificateVerificationError)
 	switch {
 	case errors.Is(err, nats.ErrAuthorization):
-		return fmt.Errorf("%s refuses to let this in: give --creds FILE, or a token in %s", a, tokenVariable)
+		return fmt.Errorf("%s requires authentication: give --creds FILE, or a token in %s", a, tokenVariable)
 	case errors.Is(err, errWrongToken) && a.token == "":
 		return fmt.Errorf("%s needs its token in %s", a, tokenVariable)
 	case errors.Is(err, errWrongToken):
-		return fmt.Errorf("%s has another token than the one in %s", a, tokenVariable)
+		return fmt.Errorf("%s rejected the token in %s", a, tokenVariable)
 	case sawTokenCertificate(err):
 		return fmt.Errorf("%s is a campaign's own server, which its token verifies: set %s, and leave out --ca",
 			a, tokenVariable)
@@ -132,7 +132,7 @@ func (a *address) plaintextWarning(c *nats.Conn) string {
 func isLoopback(hostPort string) (bool, error) {
 	host, _, err := net.SplitHostPort(hostPort)
 	if err != nil {
-		return false, fmt.Errorf("%q is no address; write one such as 127.0.0.1:4222", hostPort)
+		return false, fmt.Errorf("%q is not an address; for example: 127.0.0.1:4222", hostPort)
 	}
 	if host == "localhost" {
 		return true, nil

@@ -92,7 +92,7 @@ func Run(registry *harness.Registry, args []string, stdout, stderr io.Writer) (c
 }
 
 func (o *options) defineFlags(f *pflag.FlagSet) {
-	o.address.flags(f)
+	o.address.defineFlags(f)
 	f.StringVar(&o.name, "name", defaultName, "the campaign's `NAME`, if several share a server")
 	f.StringVar(&o.dir, "dir", "campaign", "the `DIRECTORY` for the campaign's state and results")
 	f.StringVar(&o.listen, "listen", "", "have the server listen on this `ADDRESS`, such as 0.0.0.0:4222, so that workers can join")
@@ -111,7 +111,7 @@ func (o *options) defineFlags(f *pflag.FlagSet) {
 }
 
 func (o *options) runCampaign(registry *harness.Registry, names []string, stdout, stderr io.Writer) (code int, err error) {
-	wanted, err := o.check()
+	wanted, err := o.checkFlags()
 	if err != nil {
 		return 2, err
 	}
@@ -125,30 +125,30 @@ func (o *options) runCampaign(registry *harness.Registry, names []string, stdout
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process
-	c, err := o.run(ctx, registry, list, wanted, stderr)
+	c, err := o.coordinateCampaign(ctx, registry, list, wanted, stderr)
 	if err != nil {
 		return 2, err
 	}
-	if code, err = o.print(c.results(), stdout, stderr); code == 0 && err == nil && c.lostSeeds() {
+	if code, err = o.printSummary(c.collectResults(), stdout, stderr); code == 0 && err == nil && c.lostSeeds() {
 		return 2, errors.New("some seeds have no verdict, because they crashed every worker that ran them")
 	}
 	return code, err
 }
 
-// check refuses flags that make no sense.
-func (o *options) check() (wanted seeds.Ranges, err error) {
-	if err := named(o.name); err != nil {
+// checkFlags refuses flags that make no sense.
+func (o *options) checkFlags() (wanted seeds.Ranges, err error) {
+	if err := checkName(o.name); err != nil {
 		return nil, err
 	}
 	switch {
 	case o.seeds != "" && o.spent != 0:
-		return nil, errors.New("--seeds and --for contradict each other: the one says how many seeds, the other how long")
+		return nil, errors.New("--seeds and --for are mutually exclusive: limit either the seeds or the time")
 	case o.url != "" && o.listen != "":
-		return nil, errors.New("--nats and --listen contradict each other: the server that is there listens where it does")
+		return nil, errors.New("--nats and --listen are mutually exclusive: --listen applies only to the campaign's own server")
 	case o.spent < 0:
-		return nil, fmt.Errorf("--for: %v is not a time to go on for; write a positive one with its unit, such as 8h", o.spent)
+		return nil, fmt.Errorf("--for: %v is negative; give a duration such as 8h", o.spent)
 	case o.workers < 0:
-		return nil, fmt.Errorf("--workers: %d is no number of workers; write one from 0 on", o.workers)
+		return nil, fmt.Errorf("--workers: must be at least 0, not %d", o.workers)
 	case o.seeds == "":
 		return seeds.Ranges{{First: 1, Last: 1 << 62}}, nil
 	}
@@ -170,14 +170,14 @@ func (o *options) checkListeners() (err error) {
 	return o.page.check()
 }
 
-// run coordinates the campaign, with workers of this machine.
-func (o *options) run(
+// coordinateCampaign coordinates the campaign, with workers of this machine.
+func (o *options) coordinateCampaign(
 	ctx context.Context, registry *harness.Registry, list []*harness.Scenario, wanted seeds.Ranges, stderr io.Writer,
 ) (*coordinator, error) {
 	if err := os.MkdirAll(o.dir, 0o777); err != nil {
 		return nil, fmt.Errorf("--dir: %w", err)
 	}
-	q, leave, err := o.enter(ctx, stderr)
+	q, leave, err := o.joinQueue(ctx, stderr)
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func (o *options) run(
 	for _, s := range list {
 		c.goals = append(c.goals, newGoal(s, wanted))
 	}
-	if err := c.resume(ctx); err != nil {
+	if err := c.resumeCampaign(ctx); err != nil {
 		return nil, err
 	}
 	l, err := openLedger(ctx, o.ledger, q.js)
@@ -203,23 +203,23 @@ func (o *options) run(
 		if err != nil {
 			return nil, err
 		}
-		c.cases.tell = n.tell
+		c.cases.tell = n.sendNotice
 	}
 	w := window{ledger: l}
-	w.latest.Store(c.status())
-	url, shut, err := w.open(o.page)
+	w.latest.Store(c.buildStatus())
+	url, shut, err := w.servePage(o.page)
 	if err != nil {
 		return nil, err
 	}
 	defer shut()
-	fmt.Fprintf(stderr, "to watch it: %s\nothers can help: seedbed worker --nats %s --name %s\n", url, &o.address, o.name)
+	fmt.Fprintf(stderr, "status page: %s\nto add workers: seedbed worker --nats %s --name %s\n", url, &o.address, o.name)
 
 	investigating, stopInvestigating := context.WithCancel(ctx)
 	defer stopInvestigating()
 	var investigator sync.WaitGroup
 	drain := make(chan struct{})
-	investigator.Go(func() { c.cases.work(investigating, drain) })
-	err = o.sweep(ctx, c, &w, stderr)
+	investigator.Go(func() { c.cases.investigateQueued(investigating, drain) })
+	err = o.sweepSeeds(ctx, c, &w, stderr)
 	close(drain)
 	if err != nil {
 		stopInvestigating()
@@ -227,7 +227,7 @@ func (o *options) run(
 		defer time.AfterFunc(investigationGrace, stopInvestigating).Stop()
 	}
 	investigator.Wait()
-	c.publish(context.WithoutCancel(ctx), c.status())
+	c.publishStatus(context.WithoutCancel(ctx), c.buildStatus())
 	return c, err
 }
 
@@ -235,8 +235,8 @@ func (o *options) run(
 // makes those that are left.
 const investigationGrace = time.Minute
 
-// sweep runs seeds until all are done, the time is over, or ctx ends.
-func (o *options) sweep(ctx context.Context, c *coordinator, w *window, stderr io.Writer) error {
+// sweepSeeds runs seeds until all are done, the time is over, or ctx ends.
+func (o *options) sweepSeeds(ctx context.Context, c *coordinator, w *window, stderr io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if o.spent > 0 {
@@ -251,14 +251,14 @@ func (o *options) sweep(ctx context.Context, c *coordinator, w *window, stderr i
 			cancel()
 		})
 	}
-	err := c.run(ctx, w.latest.Store)
+	err := c.runUntilDone(ctx, w.latest.Store)
 	cancel()
 	crew.Wait()
 	return cmp.Or(err, refused)
 }
 
-// enter connects to the server, which it starts if there is none. leave undoes that.
-func (o *options) enter(ctx context.Context, stderr io.Writer) (q *queue, leave func(), err error) {
+// joinQueue connects to the server, which it starts if there is none. leave undoes that.
+func (o *options) joinQueue(ctx context.Context, stderr io.Writer) (q *queue, leave func(), err error) {
 	var own *ownServer
 	if o.url == "" {
 		if own, err = startServer(o.dir, o.listen, o.certificate, &o.address, stderr); err != nil {
@@ -297,22 +297,22 @@ func (c *coordinator) lostSeeds() bool {
 	return slices.ContainsFunc(c.goals, func(g *goal) bool { return len(g.lost) > 0 })
 }
 
-// results are those of all scenarios of which seeds were run.
-func (c *coordinator) results() *results.Results {
+// collectResults are those of all scenarios of which seeds were run.
+func (c *coordinator) collectResults() *results.Results {
 	r := &results.Results{Build: harness.ThisBuild()}
 	for _, g := range c.goals {
 		if g.done.Tally.Seeds > 0 {
 			r.Parts = append(r.Parts, g.done)
 		}
 		if len(g.lost) > 0 {
-			fmt.Fprintf(c.say, "seeds %s of %s are not in the sum: whoever ran them came to an end\n", g.lost, g.scenario.Name)
+			fmt.Fprintf(c.say, "seeds %s of %s are missing from the results: they crashed every worker that ran them\n", g.lost, g.scenario.Name)
 		}
 	}
 	return r
 }
 
-// print has the command merge print the sum, and judge it.
-func (o *options) print(r *results.Results, stdout, stderr io.Writer) (code int, err error) {
+// printSummary has the command merge print the sum, and judge it.
+func (o *options) printSummary(r *results.Results, stdout, stderr io.Writer) (code int, err error) {
 	data, err := r.JSON()
 	if err != nil {
 		return 2, err
@@ -336,9 +336,9 @@ func (o *options) print(r *results.Results, stdout, stderr io.Writer) (code int,
 
 var names = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 
-func named(name string) error {
+func checkName(name string) error {
 	if !names.MatchString(name) {
-		return fmt.Errorf("--name: %q is no name of a campaign; write letters, digits, - and _", name)
+		return fmt.Errorf("--name: %q is not a valid campaign name; use letters, digits, - and _", name)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 // onServer is a queue on a server of the test's own.
 func onServer(t testing.TB) *queue {
 	o := options{name: "test", dir: t.TempDir()}
-	q, leave, err := o.enter(t.Context(), io.Discard)
+	q, leave, err := o.joinQueue(t.Context(), io.Discard)
 	require.NoError(t, err)
 	t.Cleanup(leave)
 	return q
@@ -31,12 +31,12 @@ func TestSeedsThatNobodyLivesThrough(t *testing.T) {
 	s, err := scenarios.Catalogue().Find("raft/deposed")
 	require.NoError(t, err)
 	g := newGoal(s, seeds.Ranges{{First: 1, Last: 40}})
-	for tries := 0; len(g.missing()) > 0; tries++ {
+	for tries := 0; len(g.missingSeeds()) > 0; tries++ {
 		require.Less(t, tries, 40)
-		j := g.next("test", 1)
+		j := g.nextJob("test", 1)
 		ran := seeds.Ranges{{First: j.First, Last: j.Last}}
 		if j.First <= 13 && 13 <= j.Last {
-			g.giveUp(ran)
+			g.bisectCrashedJob(ran)
 		} else {
 			g.done.Seeds = g.done.Seeds.With(ran)
 		}
@@ -47,9 +47,9 @@ func TestSeedsThatNobodyLivesThrough(t *testing.T) {
 
 func TestClocksThatAreWrong(t *testing.T) {
 	q, now := onServer(t), time.Now()
-	require.Empty(t, q.offBy(now))
-	require.Equal(t, "this machine's clock is 3h0m0s ahead of the server's; that harms no result\n", q.offBy(q.jobs.CachedInfo().TimeStamp.Add(3*time.Hour)))
-	require.Equal(t, "this machine's clock is 1m30s behind the server's; that harms no result\n", q.offBy(q.jobs.CachedInfo().TimeStamp.Add(-90*time.Second)))
+	require.Empty(t, q.clockSkewWarning(now))
+	require.Equal(t, "this machine's clock is 3h0m0s ahead of the server's; results are not affected\n", q.clockSkewWarning(q.jobs.CachedInfo().TimeStamp.Add(3*time.Hour)))
+	require.Equal(t, "this machine's clock is 1m30s behind the server's; results are not affected\n", q.clockSkewWarning(q.jobs.CachedInfo().TimeStamp.Add(-90*time.Second)))
 }
 
 func TestNotices(t *testing.T) {
@@ -68,12 +68,12 @@ func TestNotices(t *testing.T) {
 	defer hook.Close()
 	n, err := newNotifier(l, hook.URL+"/secret", "")
 	require.NoError(t, err)
-	require.NoError(t, n.tell(t.Context(), e))
+	require.NoError(t, n.sendNotice(t.Context(), e))
 	require.Contains(t, string(got), `{"title":"raft/kv: always \"right\"","text":"Seed 7 of `)
 	require.Contains(t, string(got), `n1 \u003ccrashes\u003e`)
 	answer = http.StatusTeapot
-	err = n.tell(t.Context(), e)
-	require.ErrorContains(t, err, "answers 418")
+	err = n.sendNotice(t.Context(), e)
+	require.ErrorContains(t, err, "responded with 418")
 	require.NotContains(t, err.Error(), "secret")
 
 	file := filepath.Join(t.TempDir(), "told")
@@ -81,12 +81,12 @@ func TestNotices(t *testing.T) {
 	require.NoError(t, os.WriteFile(template, []byte("{{.Runs}} runs\n{{.Story}}"), 0o666))
 	n, err = newNotifier(l, "cat > '"+file+"'", template)
 	require.NoError(t, err)
-	require.NoError(t, n.tell(t.Context(), e))
+	require.NoError(t, n.sendNotice(t.Context(), e))
 	told, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.Contains(t, string(told), `{"title":"2 runs","text":"n1 \u003ccrashes\u003e\n"`)
 	n.to = "echo no >&2; exit 3"
-	require.EqualError(t, n.tell(t.Context(), e), "--notify: exit status 3: no")
+	require.EqualError(t, n.sendNotice(t.Context(), e), "--notify: exit status 3: no")
 
 	require.NoError(t, os.WriteFile(template, []byte("{{.Nothing}}"), 0o666))
 	_, err = newNotifier(l, "true", template)
@@ -128,23 +128,23 @@ func TestBadCampaigns(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range []struct{ line, want string }{
 		{"--seeds 3-1", `--seeds: "3-1" runs backwards; write 1-3`},
-		{"--seeds 1-3 --for 1h", "--seeds and --for contradict each other: the one says how many seeds, the other how long"},
+		{"--seeds 1-3 --for 1h", "--seeds and --for are mutually exclusive: limit either the seeds or the time"},
 		{"--for 1d", `invalid argument "1d" for "--for" flag: time: unknown unit "d" in duration "1d"`},
-		{"--workers -1", "--workers: -1 is no number of workers; write one from 0 on"},
-		{"--name a.b", `--name: "a.b" is no name of a campaign; write letters, digits, - and _`},
+		{"--workers -1", "--workers: must be at least 0, not -1"},
+		{"--name a.b", `--name: "a.b" is not a valid campaign name; use letters, digits, - and _`},
 		{"raft/nix", `unknown scenario "raft/nix"`},
-		{"raft/kv --listen 0.0.0.0:0", "--listen 0.0.0.0:0: others can reach that, so put a token in SEEDBED_TOKEN, here and where workers are"},
-		{"raft/kv --listen here", `--listen: "here" is no address; write one such as 127.0.0.1:4222`},
-		{"raft/kv --workers 0 --http here", `--http: "here" is no address; write one such as 127.0.0.1:4222`},
-		{"raft/kv --http 0.0.0.0:0", "--http 0.0.0.0:0: other machines can reach that, so it needs TLS: give --tls-cert FILE"},
+		{"raft/kv --listen 0.0.0.0:0", "--listen 0.0.0.0:0: other machines can reach this address, so set a token in SEEDBED_TOKEN, here and on every worker"},
+		{"raft/kv --listen here", `--listen: "here" is not an address; for example: 127.0.0.1:4222`},
+		{"raft/kv --workers 0 --http here", `--http: "here" is not an address; for example: 127.0.0.1:4222`},
+		{"raft/kv --http 0.0.0.0:0", "--http 0.0.0.0:0: other machines can reach this address, so it needs TLS: give --tls-cert FILE"},
 		{"raft/kv --http :0", "or --http-insecure if"},
 		{"raft/kv --http-host http://a/", `--http-host: "http://a/" is not a host name`},
 		{"raft/kv --tls-cert cert.pem", "--tls-cert and --tls-key go together"},
 		{"raft/kv --tls-cert cert.pem --tls-key key.pem", "--tls-cert cert.pem, --tls-key key.pem: open cert.pem: no such file"},
-		{"raft/kv --workers 0 --ledger mysql://x", `--ledger: "mysql" is no database; write postgres://HOST/NAME or sqlite:FILE`},
+		{"raft/kv --workers 0 --ledger mysql://x", `--ledger: "mysql" is not a database URL; use postgres://HOST/NAME or sqlite:FILE`},
 		{"raft/kv --nats nats://user:secret@127.0.0.1:1", "nats://127.0.0.1:1 cannot be reached: nats: no servers available for connection"},
-		{"status --dir none", "no campaign has begun in none; name its folder with --dir, or its server with --nats"},
-		{"issue", "issue takes the id of one finding, as campaign findings has it"},
+		{"status --dir none", "no campaign has run in none; name its directory with --dir, or its server with --nats"},
+		{"issue", "issue takes the ID of one finding; campaign findings lists them"},
 		{"issue x", `there is no finding "x"; campaign findings lists them`},
 	} {
 		var out bytes.Buffer
@@ -154,9 +154,9 @@ func TestBadCampaigns(t *testing.T) {
 		require.NotContains(t, err.Error()+out.String(), "secret")
 	}
 	for _, c := range []struct{ line, want string }{
-		{"", "say where the campaign is, with --nats URL"},
-		{"raft/kv --nats x", `a worker runs what the campaign says, so "raft/kv" is too much`},
-		{"--nats nats://127.0.0.1:1 --workers 0", "--workers: 0 is no number of workers; write one from 1 on"},
+		{"", "--nats is missing: give the URL of the campaign's server"},
+		{"raft/kv --nats x", `unexpected argument "raft/kv": the campaign chooses a worker's scenarios`},
+		{"--nats nats://127.0.0.1:1 --workers 0", "--workers: must be at least 1, not 0"},
 	} {
 		_, err := Work(scenarios.Catalogue(), strings.Fields(c.line), io.Discard, io.Discard)
 		require.EqualError(t, err, c.want)

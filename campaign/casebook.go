@@ -69,7 +69,7 @@ func openCasebook(ctx context.Context, l ledger, campaign string, say io.Writer)
 		return nil, err
 	}
 	b := &casebook{
-		ledger: l, campaign: campaign, say: say, reproduce: reproduce, wake: make(chan struct{}, 1),
+		ledger: l, campaign: campaign, say: say, reproduce: reproduceEntry, wake: make(chan struct{}, 1),
 		all: map[string]*Entry{}, unsaved: map[string]observation{}, unannounced: map[string]bool{},
 		retried: map[string]bool{},
 	}
@@ -79,7 +79,7 @@ func openCasebook(ctx context.Context, l ledger, campaign string, say io.Writer)
 		if _, ours := e.Sightings[campaign]; ours || e.State != New {
 			continue
 		}
-		if _, err := b.change(ctx, e.ID, (*Entry).becomeKnown); err != nil {
+		if _, err := b.changeEntry(ctx, e.ID, (*Entry).becomeKnown); err != nil {
 			return nil, err
 		}
 	}
@@ -92,8 +92,8 @@ func (e *Entry) becomeKnown() {
 	}
 }
 
-// update is updateEntry that keeps all current. The caller holds the mutex, as for change and enqueue.
-func (b *casebook) update(ctx context.Context, id string, change func(e *Entry) *Entry) (*Entry, error) {
+// updateCached is updateEntry that keeps all current. The caller holds the mutex, as for change and enqueue.
+func (b *casebook) updateCached(ctx context.Context, id string, change func(e *Entry) *Entry) (*Entry, error) {
 	e, err := updateEntry(ctx, b.ledger, id, change)
 	if err != nil {
 		return nil, err
@@ -104,9 +104,9 @@ func (b *casebook) update(ctx context.Context, id string, change func(e *Entry) 
 	return e, nil
 }
 
-// change edits an entry unless it is gone, in which case it returns nil.
-func (b *casebook) change(ctx context.Context, id string, edit func(e *Entry)) (*Entry, error) {
-	return b.update(ctx, id, func(e *Entry) *Entry {
+// changeEntry edits an entry unless it is gone, in which case it returns nil.
+func (b *casebook) changeEntry(ctx context.Context, id string, edit func(e *Entry)) (*Entry, error) {
+	return b.updateCached(ctx, id, func(e *Entry) *Entry {
 		if e != nil {
 			edit(e)
 		}
@@ -124,8 +124,8 @@ func (b *casebook) enqueue(id string) {
 	}
 }
 
-// saw takes note of what the campaign has found of a scenario so far; latest is the last seed with each signature.
-func (b *casebook) saw(t *harness.Tally, latest map[string]uint64) {
+// recordFindings takes note of what the campaign has found of a scenario so far; latest is the last seed with each signature.
+func (b *casebook) recordFindings(t *harness.Tally, latest map[string]uint64) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	for _, f := range t.Findings {
@@ -136,13 +136,13 @@ func (b *casebook) saw(t *harness.Tally, latest map[string]uint64) {
 	}
 }
 
-// save puts into the ledger what has changed since the last time.
-func (b *casebook) save(ctx context.Context) error {
+// saveChanges puts into the ledger what has changed since the last time.
+func (b *casebook) saveChanges(ctx context.Context) error {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(b.unsaved)) {
 		first := b.all[id] == nil || b.all[id].Sightings[b.campaign].Runs == 0
-		_, err := b.update(ctx, id, func(e *Entry) *Entry {
+		_, err := b.updateCached(ctx, id, func(e *Entry) *Entry {
 			e, news := b.unsaved[id].addTo(e, b.campaign)
 			// A write whose reply is lost has still happened, so news is noted before it and never taken back. Two
 			// campaigns that find the same thing in the same instant may therefore both announce it.
@@ -181,12 +181,12 @@ func (o observation) addTo(e *Entry, campaign string) (_ *Entry, news bool) {
 		e.Last = first
 	}
 	e.First, e.Seen, e.Build = min(e.First, first), now, version
-	e.count(campaign, Sighting{o.finding.Runs})
+	e.setRunCount(campaign, Sighting{o.finding.Runs})
 	return e, news
 }
 
-// list are copies of all entries.
-func (b *casebook) list() (list []*Entry) {
+// listEntries are copies of all entries.
+func (b *casebook) listEntries() (list []*Entry) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	for _, e := range b.all {
@@ -196,8 +196,8 @@ func (b *casebook) list() (list []*Entry) {
 	return list
 }
 
-// refresh reads what other campaigns have written.
-func (b *casebook) refresh(ctx context.Context) {
+// reloadEntries reads what other campaigns have written.
+func (b *casebook) reloadEntries(ctx context.Context) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
@@ -210,18 +210,18 @@ func (b *casebook) refresh(ctx context.Context) {
 	}
 }
 
-// work investigates one finding after the other, until ctx ends, or until none is left and drain is closed.
-func (b *casebook) work(ctx context.Context, drain <-chan struct{}) {
+// investigateQueued investigates one finding after the other, until ctx ends, or until none is left and drain is closed.
+func (b *casebook) investigateQueued(ctx context.Context, drain <-chan struct{}) {
 	const refreshEvery = 30 * time.Second
 	for draining := false; ctx.Err() == nil; {
 		if e := b.dequeue(); e != nil {
-			if err := b.investigate(ctx, e); err != nil && ctx.Err() == nil {
+			if err := b.investigateEntry(ctx, e); err != nil && ctx.Err() == nil {
 				fmt.Fprintf(b.say, "%s: %s: %v\n", e.Scenario, e.Signature, err)
 			}
 			continue
 		}
 		if draining {
-			b.refresh(ctx)
+			b.reloadEntries(ctx)
 			return
 		}
 		select {
@@ -230,7 +230,7 @@ func (b *casebook) work(ctx context.Context, drain <-chan struct{}) {
 		case <-drain:
 			draining = true
 		case <-time.After(refreshEvery):
-			b.refresh(ctx)
+			b.reloadEntries(ctx)
 		}
 	}
 }

@@ -64,15 +64,15 @@ func newMockCampaign(t *testing.T, l ledger, id, version, signature string) *moc
 }
 
 func (c *mockCampaign) see(signature string, runs int64) *mockCampaign {
-	c.saw(failures(c.scenario, signature, runs, 7), nil)
-	require.NoError(c.t, c.save(c.t.Context()))
+	c.recordFindings(failures(c.scenario, signature, runs, 7), nil)
+	require.NoError(c.t, c.saveChanges(c.t.Context()))
 	return c
 }
 
 func (c *mockCampaign) finish() *mockCampaign {
 	drain := make(chan struct{})
 	close(drain)
-	c.work(c.t.Context(), drain)
+	c.investigateQueued(c.t.Context(), drain)
 	return c
 }
 
@@ -119,7 +119,7 @@ func TestNothingIsFixedWithoutEvidence(t *testing.T) {
 	assert.Equal(t, Known, onlyEntry(t, l).State)
 
 	seen := newMockCampaign(t, l, "c", "v3", "").see(wrong, 1).finish()
-	assert.Contains(t, seen.said.String(), "this campaign has seen it, but its seeds pass")
+	assert.Contains(t, seen.said.String(), "it failed in this campaign, but its seeds now pass")
 	assert.Equal(t, Known, onlyEntry(t, l).State)
 }
 

@@ -63,8 +63,8 @@ func newGoal(s *harness.Scenario, wanted seeds.Ranges) *goal {
 	return &goal{scenario: s, wanted: wanted, hash: r.Hash, latest: map[string]uint64{}, done: &results.Part{Scenario: s, Tally: harness.NewTally(s)}}
 }
 
-// missing are the seeds that nobody has run, and nobody is to run.
-func (g *goal) missing() seeds.Ranges {
+// missingSeeds are the seeds that nobody has run, and nobody is to run.
+func (g *goal) missingSeeds() seeds.Ranges {
 	missing := g.wanted.Without(g.done.Seeds).Without(g.lost)
 	for _, j := range g.out {
 		missing = missing.Without(seeds.Ranges{{First: j.First, Last: j.Last}})
@@ -72,58 +72,58 @@ func (g *goal) missing() seeds.Ranges {
 	return missing
 }
 
-// over reports whether all that was asked for is done.
-func (c *coordinator) over() bool {
+// isDone reports whether all that was asked for is done.
+func (c *coordinator) isDone() bool {
 	for _, g := range c.goals {
-		if len(g.out) > 0 || len(g.missing()) > 0 {
+		if len(g.out) > 0 || len(g.missingSeeds()) > 0 {
 			return false
 		}
 	}
 	return true
 }
 
-// run goes on until all is done, or ctx ends. Then what was handed out last is waited for, a little.
-func (c *coordinator) run(ctx context.Context, show func(*Status)) error {
+// runUntilDone goes on until all is done, or ctx ends. Then what was handed out last is waited for, a little.
+func (c *coordinator) runUntilDone(ctx context.Context, show func(*Status)) error {
 	// The last coordinator may have stored results and ended before the ledger had them.
-	if err := c.keep(ctx); isPermanent(err) {
+	if err := c.storeProgress(ctx); isPermanent(err) {
 		return err
 	}
 	published := time.Time{}
-	for !c.over() && ctx.Err() == nil {
-		if err := c.merge(ctx); err != nil {
+	for !c.isDone() && ctx.Err() == nil {
+		if err := c.mergeAnswers(ctx); err != nil {
 			return err
 		}
-		if err := c.handOut(ctx); err != nil {
+		if err := c.dispatchJobs(ctx); err != nil {
 			return err
 		}
-		s := c.status()
+		s := c.buildStatus()
 		show(s)
 		if time.Since(published) > publishEvery {
 			published = time.Now()
-			c.publish(ctx, s)
+			c.publishStatus(ctx, s)
 		}
 	}
-	if c.over() {
+	if c.isDone() {
 		return nil
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()
-	_ = c.withdraw(last)
-	return c.merge(last)
+	_ = c.withdrawJobs(last)
+	return c.mergeAnswers(last)
 }
 
-// merge takes the answers that are there, keeps what has come of all, and only then lets go of them.
-func (c *coordinator) merge(ctx context.Context) error {
+// mergeAnswers takes the answers that are there, keeps what has come of all, and only then lets go of them.
+func (c *coordinator) mergeAnswers(ctx context.Context) error {
 	batch, err := c.answers.Fetch(500, jetstream.FetchMaxWait(lookEvery))
 	if err != nil {
 		pause(ctx, lookEvery)
-		return c.closed() // or else the server is away, as the connection has said
+		return c.closedError() // or else the server is away, as the connection has said
 	}
 	var taken []jetstream.Msg
 	var failed error
 	for m := range batch.Messages() {
 		var a answer
-		switch err := c.read(ctx, m, &a); {
+		switch err := c.decodeMessage(ctx, m, &a); {
 		case err != nil && !isPermanent(err):
 			continue // it is delivered again
 		case err != nil || a.Job.Campaign != c.id:
@@ -131,13 +131,13 @@ func (c *coordinator) merge(ctx context.Context) error {
 			ran := seeds.Range{First: a.Job.First, Last: a.Job.Last}
 			failed = cmp.Or(failed, fmt.Errorf("%s, seeds %s: %s", a.Job.Scenario, ran, a.Error))
 		default:
-			if err := c.take(&a); err != nil {
+			if err := c.recordAnswer(&a); err != nil {
 				return err
 			}
 		}
 		taken = append(taken, m)
 	}
-	if err := c.keep(ctx); isPermanent(err) {
+	if err := c.storeProgress(ctx); isPermanent(err) {
 		return err
 	} else if err != nil {
 		return nil // it is over; whoever goes on with the campaign gets the answers again
@@ -148,9 +148,9 @@ func (c *coordinator) merge(ctx context.Context) error {
 	return failed
 }
 
-// take counts an answer. One that counts already changes nothing.
-func (c *coordinator) take(a *answer) error {
-	g := c.goal(a.Job.Scenario)
+// recordAnswer counts an answer. One that counts already changes nothing.
+func (c *coordinator) recordAnswer(a *answer) error {
+	g := c.findGoal(a.Job.Scenario)
 	if g == nil {
 		return nil
 	}
@@ -162,10 +162,10 @@ func (c *coordinator) take(a *answer) error {
 	}
 	ran := seeds.Ranges{{First: a.Job.First, Last: a.Job.Last}}
 	if a.Results == nil {
-		g.giveUp(ran)
+		g.bisectCrashedJob(ran)
 		return nil
 	}
-	r, err := results.Read(a.Results, harness.ThisBuild(), func(name string) (*harness.Scenario, error) { return c.goal(name).scenario, nil })
+	r, err := results.Read(a.Results, harness.ThisBuild(), func(name string) (*harness.Scenario, error) { return c.findGoal(name).scenario, nil })
 	if err != nil {
 		return fmt.Errorf("worker %s: %w", a.Worker, err)
 	}
@@ -189,8 +189,8 @@ func (c *coordinator) take(a *answer) error {
 	return nil
 }
 
-// giveUp takes note of seeds that have ended all workers who tried.
-func (g *goal) giveUp(ran seeds.Ranges) {
+// bisectCrashedJob takes note of seeds that have ended all workers who tried.
+func (g *goal) bisectCrashedJob(ran seeds.Ranges) {
 	if ran.Len() > 1 {
 		g.suspects = append(g.suspects, ran.Part(1, 2)[0], ran.Part(2, 2)[0])
 		return
@@ -199,7 +199,7 @@ func (g *goal) giveUp(ran seeds.Ranges) {
 	g.changed = true
 }
 
-func (c *coordinator) goal(scenario string) *goal {
+func (c *coordinator) findGoal(scenario string) *goal {
 	for _, g := range c.goals {
 		if g.scenario.Name == scenario {
 			return g
@@ -208,15 +208,15 @@ func (c *coordinator) goal(scenario string) *goal {
 	return nil
 }
 
-// handOut sees to it that there are jobs for all workers, and a few more.
-func (c *coordinator) handOut(ctx context.Context) error {
+// dispatchJobs sees to it that there are jobs for all workers, and a few more.
+func (c *coordinator) dispatchJobs(ctx context.Context) error {
 	info, err := c.jobs.Info(ctx)
 	if err != nil {
 		return nil // as above
 	}
 	at := info.NumAckPending + info.NumWaiting // workers
 	if info.NumPending == 0 && info.NumAckPending == 0 {
-		if err := c.recover(ctx); err != nil {
+		if err := c.reclaimLostJobs(ctx); err != nil {
 			return nil
 		}
 	}
@@ -225,8 +225,8 @@ func (c *coordinator) handOut(ctx context.Context) error {
 		if g == nil {
 			return nil
 		}
-		j := g.next(c.id, at)
-		if err := c.put(ctx, "jobs", &j, j); isPermanent(err) {
+		j := g.nextJob(c.id, at)
+		if err := c.publishMessage(ctx, "jobs", &j, j); isPermanent(err) {
 			return err
 		} else if err != nil {
 			return nil
@@ -245,21 +245,21 @@ func pickGoal(goals []*goal) (picked *goal) {
 		for _, j := range g.out {
 			spent += max(time.Duration(j.Last-j.First+1)*g.pace, time.Millisecond)
 		}
-		if (picked == nil || spent < least) && len(g.missing()) > 0 {
+		if (picked == nil || spent < least) && len(g.missingSeeds()) > 0 {
 			picked, least = g, spent
 		}
 	}
 	return picked
 }
 
-// next is a job of about the right length.
-func (g *goal) next(campaign string, workers int) job {
+// nextJob is a job of about the right length.
+func (g *goal) nextJob(campaign string, workers int) job {
 	n := uint64(4)
 	if g.pace > 0 {
 		span := max(jobSpan, time.Duration(workers)*time.Second/mostPerSec)
 		n = max(1, uint64(span/g.pace))
 	}
-	r := g.missing().Head(n)[0]
+	r := g.missingSeeds().Head(n)[0]
 	if len(g.suspects) > 0 {
 		r, g.suspects = g.suspects[0], g.suspects[1:]
 	}
@@ -269,8 +269,8 @@ func (g *goal) next(campaign string, workers int) job {
 	}
 }
 
-// recover takes jobs back that are gone with no answer: nobody has them, and no answer waits. A server that lost its disk does that.
-func (c *coordinator) recover(ctx context.Context) error {
+// reclaimLostJobs takes jobs back that are gone with no answer: nobody has them, and no answer waits. A server that lost its disk does that.
+func (c *coordinator) reclaimLostJobs(ctx context.Context) error {
 	info, err := c.answers.Info(ctx)
 	if err != nil || info.NumPending+uint64(info.NumAckPending) > 0 {
 		return err
@@ -281,8 +281,8 @@ func (c *coordinator) recover(ctx context.Context) error {
 	return nil
 }
 
-// withdraw takes back all jobs that nobody has begun.
-func (c *coordinator) withdraw(ctx context.Context) error {
+// withdrawJobs takes back all jobs that nobody has begun.
+func (c *coordinator) withdrawJobs(ctx context.Context) error {
 	stream, err := c.js.Stream(ctx, c.prefix+"-jobs")
 	if err != nil {
 		return err

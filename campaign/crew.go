@@ -32,7 +32,7 @@ func keepWorkers(ctx context.Context, n int, a *address, campaign string, say io
 					cancel(err)
 					return
 				}
-				fmt.Fprintf(say, "a worker has ended, and another takes its place: %v\n", err)
+				fmt.Fprintf(say, "restarting a worker that exited: %v\n", err)
 			}
 		})
 	}
@@ -49,7 +49,7 @@ func oneWorker(ctx context.Context, a *address, campaign string) (killed bool, e
 	if err != nil {
 		return false, err
 	}
-	c := exec.CommandContext(ctx, me, append([]string{"worker", "--workers", "1", "--attached", "--name", campaign}, a.args()...)...)
+	c := exec.CommandContext(ctx, me, append([]string{"worker", "--workers", "1", "--attached", "--name", campaign}, a.formatArgs()...)...)
 	c.Env = append(os.Environ(), tokenVariable+"="+a.token)
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
 	c.WaitDelay = 10 * time.Second

@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// investigate finds out whether an entry still fails with this version of its scenario, and stores its plan, its
+// investigateEntry finds out whether an entry still fails with this version of its scenario, and stores its plan, its
 // recording and its story if it does.
-func (b *casebook) investigate(ctx context.Context, e *Entry) error {
+func (b *casebook) investigateEntry(ctx context.Context, e *Entry) error {
 	s := b.find(e.Scenario)
 	if s == nil {
 		return nil
@@ -19,7 +19,7 @@ func (b *casebook) investigate(ctx context.Context, e *Entry) error {
 	revived := b.unannounced[e.ID] && e.State == Back
 	b.mutex.Unlock()
 	if e.Checked == version && !revived && (e.About != "" || e.State == Fixed) {
-		return b.announce(ctx, e) // another campaign may have investigated what this one has found
+		return b.announceEntry(ctx, e) // another campaign may have investigated what this one has found
 	}
 	plan, err := b.file(ctx, e.ID, planFile)
 	if err != nil {
@@ -46,14 +46,14 @@ func (b *casebook) investigate(ctx context.Context, e *Entry) error {
 	if e, err = b.markFailing(ctx, id, version, found.about); e == nil {
 		return err
 	}
-	return b.announce(ctx, e)
+	return b.announceEntry(ctx, e)
 }
 
 // markFixed records that neither the plan nor the seeds of an entry fail with this version. Its files stay.
 func (b *casebook) markFixed(ctx context.Context, id, version string) error {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
-	e, err := b.change(ctx, id, func(e *Entry) {
+	e, err := b.changeEntry(ctx, id, func(e *Entry) {
 		if e.Build != version {
 			e.State, e.Checked = Fixed, version
 		}
@@ -62,7 +62,7 @@ func (b *casebook) markFixed(ctx context.Context, id, version string) error {
 	case e == nil || e.Build != version:
 		return err
 	case b.retried[id]:
-		return errors.New("this campaign has seen it, but its seeds pass; was the program edited meanwhile?")
+		return errors.New("it failed in this campaign, but its seeds now pass; was the program edited in the meantime?")
 	}
 	// This version has failed so, perhaps since the investigation began, and with a seed that it did not try.
 	b.retried[id] = true
@@ -73,7 +73,7 @@ func (b *casebook) markFixed(ctx context.Context, id, version string) error {
 func (b *casebook) markFailing(ctx context.Context, id, version, about string) (*Entry, error) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
-	return b.change(ctx, id, func(e *Entry) {
+	return b.changeEntry(ctx, id, func(e *Entry) {
 		if e.State == Fixed {
 			e.State, b.unannounced[id] = Back, true
 		}
@@ -81,8 +81,8 @@ func (b *casebook) markFailing(ctx context.Context, id, version, about string) (
 	})
 }
 
-// announce tells of an entry that is new or back, once.
-func (b *casebook) announce(ctx context.Context, e *Entry) error {
+// announceEntry tells of an entry that is new or back, once.
+func (b *casebook) announceEntry(ctx context.Context, e *Entry) error {
 	b.mutex.Lock()
 	due := b.unannounced[e.ID] && e.State != Fixed
 	if due {
@@ -106,7 +106,7 @@ func (b *casebook) carryOver(ctx context.Context, oldID, signature string) error
 			return err
 		}
 		id := entryID(old.Scenario, signature)
-		if _, err := b.update(ctx, id, func(e *Entry) *Entry { return absorb(e, old, signature) }); err != nil {
+		if _, err := b.updateCached(ctx, id, func(e *Entry) *Entry { return mergeEntry(e, old, signature) }); err != nil {
 			return err
 		}
 		b.unannounced[id] = b.unannounced[oldID] // this campaign may have taken it for new
@@ -117,8 +117,8 @@ func (b *casebook) carryOver(ctx context.Context, oldID, signature string) error
 	}
 }
 
-// absorb merges an older entry into e, which is nil unless the longer signature was seen already.
-func absorb(e, old *Entry, signature string) *Entry {
+// mergeEntry merges an older entry into e, which is nil unless the longer signature was seen already.
+func mergeEntry(e, old *Entry, signature string) *Entry {
 	if e == nil {
 		e = old.copy()
 		e.ID, e.Signature = entryID(old.Scenario, signature), signature
@@ -131,7 +131,7 @@ func absorb(e, old *Entry, signature string) *Entry {
 	}
 	e.First = min(e.First, old.First)
 	for campaign, s := range old.Sightings {
-		e.count(campaign, Sighting{max(s.Runs, e.Sightings[campaign].Runs)})
+		e.setRunCount(campaign, Sighting{max(s.Runs, e.Sightings[campaign].Runs)})
 	}
 	e.Aliases = slices.Compact(slices.Sorted(slices.Values(slices.Concat(e.Aliases, old.Aliases, []string{old.ID}))))
 	return e

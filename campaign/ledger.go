@@ -47,8 +47,8 @@ func (e *Entry) copy() *Entry {
 	return &c
 }
 
-// count sets what one campaign has seen, and updates the total.
-func (e *Entry) count(campaign string, s Sighting) {
+// setRunCount sets what one campaign has seen, and updates the total.
+func (e *Entry) setRunCount(campaign string, s Sighting) {
 	if e.Sightings == nil {
 		e.Sightings = map[string]Sighting{}
 	}

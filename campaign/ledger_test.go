@@ -103,8 +103,8 @@ func TestCampaignsOnOneLedgerAddUp(t *testing.T) {
 				defer l.close()
 				b, err := openCasebook(t.Context(), l, fmt.Sprint("campaign ", n), io.Discard)
 				for runs := int64(1); runs <= rounds && err == nil; runs++ {
-					b.saw(failures(program("v1"), wrong, runs*int64(n+1), uint64(10+n)), nil)
-					err = b.save(t.Context())
+					b.recordFindings(failures(program("v1"), wrong, runs*int64(n+1), uint64(10+n)), nil)
+					err = b.saveChanges(t.Context())
 				}
 				assert.NoError(t, err)
 			})
@@ -136,7 +136,7 @@ func TestADatabaseIsReadWithoutACampaign(t *testing.T) {
 	require.ErrorContains(t, err, "--ledger: stat typo.db: no such file")
 	require.NoError(t, os.WriteFile("empty.db", nil, 0o644))
 	_, err = ask("findings", "--ledger", "sqlite:empty.db")
-	require.ErrorContains(t, err, "--ledger: this database holds no ledger")
+	require.ErrorContains(t, err, "--ledger: this database has no readable ledger")
 
 	l, err := openSQL(t.Context(), "sqlite:ledger.db")
 	require.NoError(t, err)
@@ -156,9 +156,9 @@ func TestADatabaseIsReadWithoutACampaign(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, l.close())
 	_, err = ask("findings", "--ledger", "sqlite:ledger.db")
-	require.ErrorContains(t, err, "version 99, which is newer")
+	require.ErrorContains(t, err, "version 99, but this build supports only")
 	_, err = openSQL(t.Context(), "sqlite:ledger.db")
-	require.ErrorContains(t, err, "version 99, which is newer")
+	require.ErrorContains(t, err, "version 99, but this build supports only")
 }
 
 // startPostgres starts a server of the test's own. It does not run for root.

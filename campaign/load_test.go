@@ -47,14 +47,14 @@ func BenchmarkThousandWorkers(b *testing.B) {
 		o.url = "nats://" + strings.TrimSpace(string(data))
 		return len(data) > 0
 	}, 10*time.Second, 10*time.Millisecond)
-	q, leave, err := o.enter(b.Context(), io.Discard)
+	q, leave, err := o.joinQueue(b.Context(), io.Discard)
 	require.NoError(b, err)
 	defer leave()
 
 	s, err := scenarios.Catalogue().Find("raft/kv")
 	require.NoError(b, err)
 	c := &coordinator{queue: q, say: io.Discard, crew: map[string]*crewMember{}, began: time.Now(), goals: []*goal{newGoal(s, seeds.Ranges{{First: 1, Last: 1 << 40}})}}
-	require.NoError(b, c.resume(b.Context()))
+	require.NoError(b, c.resumeCampaign(b.Context()))
 	l, err := openLedger(b.Context(), "", q.js)
 	require.NoError(b, err)
 	c.cases, err = openCasebook(b.Context(), l, c.id, io.Discard)
@@ -62,7 +62,7 @@ func BenchmarkThousandWorkers(b *testing.B) {
 
 	ctx, cancel := context.WithCancel(b.Context())
 	var crew sync.WaitGroup
-	crew.Go(func() { _ = c.run(ctx, func(*Status) {}) })
+	crew.Go(func() { _ = c.runUntilDone(ctx, func(*Status) {}) })
 	next := uint64(0)
 	swept := s.Sweep(ctx, harness.SweepOptions{Workers: 1, Seeds: func() (uint64, bool) { next++; return next, next <= 2000 }})
 	for i := range 1000 {
@@ -86,7 +86,7 @@ func BenchmarkThousandWorkers(b *testing.B) {
 				t.Seeds = int64(n)
 				return &results.Part{Scenario: s, Seeds: seeds.Ranges{{First: j.First, Last: j.Last}}, Tally: t, Wall: wall}, nil
 			}
-			_ = stub.work(ctx)
+			_ = stub.processJobs(ctx)
 		})
 	}
 	time.Sleep(30 * time.Second) // until jobs have their length

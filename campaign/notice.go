@@ -46,14 +46,14 @@ func newNotifier(l ledger, to, file string) (*notifier, error) {
 		return nil, fmt.Errorf("--template: %w", err)
 	}
 	n := &notifier{l, to, t}
-	if _, err := n.fill(&Entry{}, "", ""); err != nil {
+	if _, err := n.fillTemplate(&Entry{}, "", ""); err != nil {
 		return nil, fmt.Errorf("--template: %w", err)
 	}
 	return n, nil
 }
 
-// notice is what there is to say of an entry.
-func (n *notifier) notice(ctx context.Context, e *Entry) (*Notice, error) {
+// buildNotice is what there is to say of an entry.
+func (n *notifier) buildNotice(ctx context.Context, e *Entry) (*Notice, error) {
 	plan, err := n.file(ctx, e.ID, planFile)
 	if err != nil {
 		return nil, err
@@ -62,10 +62,10 @@ func (n *notifier) notice(ctx context.Context, e *Entry) (*Notice, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.fill(e, string(plan), string(story))
+	return n.fillTemplate(e, string(plan), string(story))
 }
 
-func (n *notifier) fill(e *Entry, plan, story string) (*Notice, error) {
+func (n *notifier) fillTemplate(e *Entry, plan, story string) (*Notice, error) {
 	var b bytes.Buffer
 	if err := n.template.Execute(&b, struct {
 		*Entry
@@ -77,9 +77,9 @@ func (n *notifier) fill(e *Entry, plan, story string) (*Notice, error) {
 	return &Notice{title, strings.TrimSpace(text) + "\n", e}, nil
 }
 
-// tell runs the command, which gets the notice as JSON on its input, or posts it.
-func (n *notifier) tell(ctx context.Context, e *Entry) error {
-	notice, err := n.notice(ctx, e)
+// sendNotice runs the command, which gets the notice as JSON on its input, or posts it.
+func (n *notifier) sendNotice(ctx context.Context, e *Entry) error {
+	notice, err := n.buildNotice(ctx, e)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (n *notifier) tell(ctx context.Context, e *Entry) error {
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, n.to, bytes.NewReader(data))
 	if err != nil {
-		return fmt.Errorf("--notify: that is no URL")
+		return fmt.Errorf("--notify: invalid URL")
 	}
 	r.Header.Set("Content-Type", "application/json")
 	answer, err := http.DefaultClient.Do(r)
@@ -108,7 +108,7 @@ func (n *notifier) tell(ctx context.Context, e *Entry) error {
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode >= 300 {
-		return fmt.Errorf("--notify: %s answers %s", r.URL.Host, answer.Status)
+		return fmt.Errorf("--notify: %s responded with %s", r.URL.Host, answer.Status)
 	}
 	return nil
 }

@@ -45,8 +45,8 @@ func (q *queue) openLarge(ctx context.Context) (err error) {
 	return err
 }
 
-// resolve returns the data that sendOrSpill has sent.
-func (q *queue) resolve(ctx context.Context, sent []byte) ([]byte, error) {
+// resolveSpilled returns the data that sendOrSpill has sent.
+func (q *queue) resolveSpilled(ctx context.Context, sent []byte) ([]byte, error) {
 	object, spilled := bytes.CutPrefix(sent, []byte(referencePrefix))
 	if !spilled {
 		return sent, nil
@@ -82,5 +82,5 @@ func (q *queue) getState(ctx context.Context, key string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return q.resolve(ctx, entry.Value())
+	return q.resolveSpilled(ctx, entry.Value())
 }

@@ -48,7 +48,7 @@ func foreignServer(t *testing.T, config, limits string) (connect func() *queue) 
 	url := "nats://" + startNATS(t, parsed)
 	return func() *queue {
 		o := options{address: address{url: url}, name: "test"}
-		q, leave, err := o.enter(t.Context(), io.Discard)
+		q, leave, err := o.joinQueue(t.Context(), io.Discard)
 		require.NoError(t, err)
 		t.Cleanup(leave)
 		return q
@@ -60,7 +60,7 @@ func newCoordinator(t *testing.T, q *queue) *coordinator {
 	require.NoError(t, err)
 	c := &coordinator{queue: q, say: io.Discard, crew: map[string]*crewMember{}}
 	c.goals = []*goal{newGoal(s, seeds.Ranges{{First: 1, Last: 12}})}
-	require.NoError(t, c.resume(t.Context()))
+	require.NoError(t, c.resumeCampaign(t.Context()))
 	c.cases, err = openCasebook(t.Context(), tempLedger(t), c.id, io.Discard)
 	require.NoError(t, err)
 	return c
@@ -90,13 +90,13 @@ func runCampaign(t *testing.T, connect func() *queue, edit func(p *results.Part)
 	}}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	var working sync.WaitGroup
-	working.Go(func() { _ = w.work(ctx) })
+	working.Go(func() { _ = w.processJobs(ctx) })
 	t.Cleanup(func() {
 		w.js.Conn().Close()
 		working.Wait()
 	})
 	defer cancel()
-	err := c.run(ctx, func(*Status) {})
+	err := c.runUntilDone(ctx, func(*Status) {})
 	require.NoError(t, ctx.Err(), "the campaign hangs")
 	return c, err
 }
@@ -108,7 +108,7 @@ func TestMessagesAboveTheSizeLimitArrive(t *testing.T) {
 	assert.Equal(t, "1-12", c.goals[0].done.Seeds.String())
 
 	resumed := newCoordinator(t, connect())
-	assert.True(t, resumed.over())
+	assert.True(t, resumed.isDone())
 	assert.Equal(t, c.goals[0].done.Divergence, resumed.goals[0].done.Divergence)
 	left, err := resumed.large.List(t.Context())
 	require.NoError(t, err)
@@ -122,7 +122,7 @@ func TestMessagesAboveTheSizeLimitArrive(t *testing.T) {
 	data, err := l.file(t.Context(), "a", pageFile)
 	require.NoError(t, err)
 	assert.Len(t, data, 10_000)
-	err = resumed.insist(t.Context(), "keep it", func(ctx context.Context) error {
+	err = resumed.retryOperation(t.Context(), "keep it", func(ctx context.Context) error {
 		return l.swap(ctx, "a", revision{}, &Entry{About: c.goals[0].done.Divergence})
 	})
 	assert.ErrorContains(t, err, "raise its max_payload, or keep findings in a database with --ledger")

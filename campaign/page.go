@@ -43,7 +43,7 @@ func (o *pageOptions) check() error {
 		return fmt.Errorf("--http: %w", err)
 	}
 	if !loopback && o.certificate == nil && !o.insecure {
-		return fmt.Errorf("--http %s: other machines can reach that, so it needs TLS: "+
+		return fmt.Errorf("--http %s: other machines can reach this address, so it needs TLS: "+
 			"give --tls-cert FILE and --tls-key FILE, or --http-insecure if a proxy or a private network protects it", o.listen)
 	}
 	for _, host := range o.hosts {
@@ -54,8 +54,8 @@ func (o *pageOptions) check() error {
 	return nil
 }
 
-// open serves the page, and returns where that is.
-func (w *window) open(o pageOptions) (location string, shut func(), err error) {
+// servePage serves the page, and returns where that is.
+func (w *window) servePage(o pageOptions) (location string, shut func(), err error) {
 	l, err := net.Listen("tcp", o.listen)
 	if err != nil {
 		return "", nil, fmt.Errorf("--http: %w", err)
@@ -65,18 +65,18 @@ func (w *window) open(o pageOptions) (location string, shut func(), err error) {
 		location = "https://" + l.Addr().String()
 		l = tls.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{*o.certificate}})
 	}
-	s := &http.Server{Handler: o.guard(w.routes()), ReadHeaderTimeout: 10 * time.Second, ErrorLog: log.New(io.Discard, "", 0)}
+	s := &http.Server{Handler: o.guardHosts(w.routes()), ReadHeaderTimeout: 10 * time.Second, ErrorLog: log.New(io.Discard, "", 0)}
 	go func() { _ = s.Serve(l) }()
 	return location, func() { _ = s.Close() }, nil
 }
 
-// guard refuses requests for foreign hosts. Otherwise any web site could point its own name at this address (DNS
+// guardHosts refuses requests for foreign hosts. Otherwise any web site could point its own name at this address (DNS
 // rebinding), and read the findings through the browser of a visitor.
-func (o *pageOptions) guard(next http.Handler) http.Handler {
+func (o *pageOptions) guardHosts(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		out.Header().Set("X-Content-Type-Options", "nosniff")
 		out.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
-		if !o.answers(hostName(r.Host)) {
+		if !o.allowsHost(hostName(r.Host)) {
 			http.Error(out, "this host name is not allowed; the campaign's --http-host adds one", http.StatusForbidden)
 			return
 		}
@@ -84,8 +84,8 @@ func (o *pageOptions) guard(next http.Handler) http.Handler {
 	})
 }
 
-// answers reports whether the page is served under a name. Ports do not count, as tunnels and proxies change them.
-func (o *pageOptions) answers(host string) bool {
+// allowsHost reports whether the page is served under a name. Ports do not count, as tunnels and proxies change them.
+func (o *pageOptions) allowsHost(host string) bool {
 	names := append([]string{"localhost", o.listen}, o.hosts...)
 	loopback, _ := isLoopback(o.listen)
 	if own, err := os.Hostname(); err == nil && !loopback {

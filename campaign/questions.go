@@ -17,7 +17,7 @@ import (
 func (o *options) addQueryCommands(parent *cobra.Command, stdout, stderr io.Writer) {
 	add := func(use, short string, flags []string, run func(ctx context.Context, args []string) error) {
 		c := &cobra.Command{Use: use, Short: short, RunE: func(_ *cobra.Command, args []string) error {
-			if _, err := o.check(); err != nil {
+			if _, err := o.checkFlags(); err != nil {
 				return err
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -51,7 +51,7 @@ func (o *options) addQueryCommands(parent *cobra.Command, stdout, stderr io.Writ
 }
 
 func (o *options) printStatus(ctx context.Context, stdout, stderr io.Writer) error {
-	conn, leave, err := o.visit(stderr)
+	conn, leave, err := o.connectOrReopen(stderr)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (o *options) printStatus(ctx context.Context, stdout, stderr io.Writer) err
 	if err != nil {
 		return err
 	}
-	return s.write(stdout)
+	return s.writeTables(stdout)
 }
 
 func (o *options) printIssue(ctx context.Context, l ledger, list []*Entry, id string, stdout io.Writer) error {
@@ -79,7 +79,7 @@ func (o *options) printIssue(ctx context.Context, l ledger, list []*Entry, id st
 	if err != nil {
 		return err
 	}
-	notice, err := n.notice(ctx, list[i])
+	notice, err := n.buildNotice(ctx, list[i])
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (o *options) readLedger(ctx context.Context, stderr io.Writer, use func(l l
 	if o.ledger != "" {
 		l, err = readSQL(ctx, o.ledger)
 	} else {
-		conn, leave, failed := o.visit(stderr)
+		conn, leave, failed := o.connectOrReopen(stderr)
 		if failed != nil {
 			return failed
 		}
@@ -117,14 +117,14 @@ func (o *options) readLedger(ctx context.Context, stderr io.Writer, use func(l l
 	return use(l, list)
 }
 
-// visit connects to the campaign's server. If the campaign of the directory has ended, it starts one on what is left.
-func (o *options) visit(stderr io.Writer) (conn *nats.Conn, leave func(), err error) {
+// connectOrReopen connects to the campaign's server. If the campaign of the directory has ended, it starts one on what is left.
+func (o *options) connectOrReopen(stderr io.Writer) (conn *nats.Conn, leave func(), err error) {
 	if o.url != "" {
 		return o.connectTo(nil, stderr)
 	}
 	last := lastAddress(o.dir)
 	if last == "" {
-		return nil, nil, fmt.Errorf("no campaign has begun in %s; name its folder with --dir, or its server with --nats; "+
+		return nil, nil, fmt.Errorf("no campaign has run in %s; name its directory with --dir, or its server with --nats; "+
 			"findings and issue also take a database, with --ledger", o.dir)
 	}
 	if running := findOwnServer(last, o.token); running != nil {

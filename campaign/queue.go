@@ -58,9 +58,9 @@ func openQueue(ctx context.Context, c *nats.Conn, campaign string, say io.Writer
 		return nil, err
 	}
 	q := &queue{js: js, say: say, prefix: "seedbed-" + campaign}
-	q.jobs, err = q.consumer(ctx, "jobs", jetstream.ConsumerConfig{AckWait: patience, MaxAckPending: -1, MaxWaiting: 10_000})
+	q.jobs, err = q.openConsumer(ctx, "jobs", jetstream.ConsumerConfig{AckWait: patience, MaxAckPending: -1, MaxWaiting: 10_000})
 	if err == nil {
-		q.answers, err = q.consumer(ctx, "answers", jetstream.ConsumerConfig{AckWait: patience, MaxAckPending: -1})
+		q.answers, err = q.openConsumer(ctx, "answers", jetstream.ConsumerConfig{AckWait: patience, MaxAckPending: -1})
 	}
 	if err == nil {
 		q.kept, err = openKeyValue(ctx, js, q.prefix)
@@ -71,9 +71,9 @@ func openQueue(ctx context.Context, c *nats.Conn, campaign string, say io.Writer
 	return q, nil
 }
 
-// offBy says how wrong this machine's clock is, by the server's; "" if it is right enough to compare logs by. All limits in time are for
+// clockSkewWarning says how wrong this machine's clock is, by the server's; "" if it is right enough to compare logs by. All limits in time are for
 // the server to keep, so nothing else depends on it.
-func (q *queue) offBy(now time.Time) string {
+func (q *queue) clockSkewWarning(now time.Time) string {
 	off := now.Sub(q.jobs.CachedInfo().TimeStamp).Round(time.Second)
 	if off.Abs() < time.Minute {
 		return ""
@@ -82,11 +82,11 @@ func (q *queue) offBy(now time.Time) string {
 	if off < 0 {
 		direction = "behind"
 	}
-	return fmt.Sprintf("this machine's clock is %v %s the server's; that harms no result\n", off.Abs(), direction)
+	return fmt.Sprintf("this machine's clock is %v %s the server's; results are not affected\n", off.Abs(), direction)
 }
 
-// consumer makes a stream whose messages are gone once somebody has dealt with them, and what hands them out.
-func (q *queue) consumer(ctx context.Context, name string, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
+// openConsumer makes a stream whose messages are gone once somebody has dealt with them, and what hands them out.
+func (q *queue) openConsumer(ctx context.Context, name string, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	stream, err := openStream(ctx, q.js, jetstream.StreamConfig{
 		Name: q.prefix + "-" + name, Subjects: []string{q.prefix + "." + name}, Retention: jetstream.WorkQueuePolicy,
 		Discard: jetstream.DiscardNew, // a full stream makes senders wait, instead of dropping what it holds
@@ -101,8 +101,8 @@ func (q *queue) consumer(ctx context.Context, name string, c jetstream.ConsumerC
 	return stream.CreateOrUpdateConsumer(ctx, c)
 }
 
-// put stores a message about a job. While the server is away, or its disk is full, it tries again, and says so once.
-func (q *queue) put(ctx context.Context, name string, about *job, message any) error {
+// publishMessage stores a message about a job. While the server is away, or its disk is full, it tries again, and says so once.
+func (q *queue) publishMessage(ctx context.Context, name string, about *job, message any) error {
 	data, err := json.Marshal(message)
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (q *queue) put(ctx context.Context, name string, about *job, message any) e
 	data = packer.EncodeAll(data, nil)
 	// A job that is run again replaces its object, so that a worker that dies halfway leaves none behind.
 	object := fmt.Sprintf("%s/%s/%s", name, about.Campaign, entryID(about.Scenario, fmt.Sprint(about.First, about.Last)))
-	return q.insist(ctx, "store "+name, func(ctx context.Context) error {
+	return q.retryOperation(ctx, "store "+name, func(ctx context.Context) error {
 		return q.sendOrSpill(ctx, object, data, func(data []byte) error {
 			_, err := q.js.Publish(ctx, q.prefix+"."+name, data)
 			return err
@@ -125,8 +125,8 @@ func (p permanent) Unwrap() error { return p.error }
 
 func isPermanent(err error) bool { return errors.As(err, new(permanent)) }
 
-// closed returns an error if the client has given up on the server, as it does when its credentials are revoked.
-func (q *queue) closed() error {
+// closedError returns an error if the client has given up on the server, as it does when its credentials are revoked.
+func (q *queue) closedError() error {
 	if conn := q.js.Conn(); conn.IsClosed() {
 		cause := cmp.Or(conn.LastError(), nats.ErrConnectionClosed)
 		return permanent{fmt.Errorf("the NATS server has closed the connection: %w", cause)}
@@ -134,8 +134,8 @@ func (q *queue) closed() error {
 	return nil
 }
 
-// insist does something until it works, or fails permanently.
-func (q *queue) insist(ctx context.Context, what string, do func(ctx context.Context) error) error {
+// retryOperation does something until it works, or fails permanently.
+func (q *queue) retryOperation(ctx context.Context, what string, do func(ctx context.Context) error) error {
 	for said, wait := false, 100*time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
 		once, cancel := context.WithTimeout(ctx, 10*time.Second)
 		err := do(once)
@@ -147,13 +147,13 @@ func (q *queue) insist(ctx context.Context, what string, do func(ctx context.Con
 			return err
 		}
 		if !isPermanent(err) {
-			err = cmp.Or(q.closed(), err)
+			err = cmp.Or(q.closedError(), err)
 		}
 		if isPermanent(err) {
 			return fmt.Errorf("cannot %s: %w", what, err)
 		}
 		if !said && q.js.Conn().IsConnected() { // else that is said already
-			fmt.Fprintf(q.say, "the server cannot %s, and is asked again until it can: %v\n", what, err)
+			fmt.Fprintf(q.say, "the server cannot %s, retrying: %v\n", what, err)
 			said = true
 		}
 		select {
@@ -163,9 +163,9 @@ func (q *queue) insist(ctx context.Context, what string, do func(ctx context.Con
 	}
 }
 
-// read unpacks a message. The error is permanent if the message is of no use to anybody.
-func (q *queue) read(ctx context.Context, m jetstream.Msg, into any) error {
-	data, err := q.resolve(ctx, m.Data())
+// decodeMessage unpacks a message. The error is permanent if the message is of no use to anybody.
+func (q *queue) decodeMessage(ctx context.Context, m jetstream.Msg, into any) error {
+	data, err := q.resolveSpilled(ctx, m.Data())
 	if errors.Is(err, jetstream.ErrObjectNotFound) { // it was acknowledged under another copy of this message
 		return permanent{err}
 	}

@@ -29,10 +29,10 @@ type reproduction struct {
 // maxAboutBytes keeps an entry small, whatever a program prints.
 const maxAboutBytes = 1000
 
-// reproduce runs an entry's plan, which may be nil, and then its last and first seeds, until one fails as the entry did.
+// reproduceEntry runs an entry's plan, which may be nil, and then its last and first seeds, until one fails as the entry did.
 // It returns nil if all ran and none did. It uses the commands that people would type, so that a run that hangs or takes
 // all memory ends only their process.
-func reproduce(ctx context.Context, e *Entry, plan []byte) (*reproduction, error) {
+func reproduceEntry(ctx context.Context, e *Entry, plan []byte) (*reproduction, error) {
 	dir, err := os.MkdirTemp("", "seedbed")
 	if err != nil {
 		return nil, err
@@ -42,17 +42,17 @@ func reproduce(ctx context.Context, e *Entry, plan []byte) (*reproduction, error
 	var signature string
 	var inconclusive error
 	if plan != nil {
-		if signature, inconclusive = w.replay(ctx, plan, e.Signature); signature != "" {
-			return w.record(ctx, signature)
+		if signature, inconclusive = w.replayPlan(ctx, plan, e.Signature); signature != "" {
+			return w.recordRun(ctx, signature)
 		}
 	}
 	for _, seed := range slices.Compact([]uint64{e.Last, e.First}) {
-		if plan, err = w.command(ctx, "plan", e.Scenario, "--seed", strconv.FormatUint(seed, 10), "--json"); err == nil {
-			signature, err = w.replay(ctx, plan, e.Signature)
+		if plan, err = w.runSelf(ctx, "plan", e.Scenario, "--seed", strconv.FormatUint(seed, 10), "--json"); err == nil {
+			signature, err = w.replayPlan(ctx, plan, e.Signature)
 		}
 		if signature != "" {
-			w.shrink(ctx)
-			return w.record(ctx, signature)
+			w.shrinkPlan(ctx)
+			return w.recordRun(ctx, signature)
 		}
 		inconclusive = cmp.Or(inconclusive, err)
 	}
@@ -65,13 +65,13 @@ type workbench struct{ dir string }
 
 func (w workbench) path(name string) string { return filepath.Join(w.dir, name) }
 
-// replay runs a plan, and returns its signature if it fails as wanted. If it does not, no error means that it is
+// replayPlan runs a plan, and returns its signature if it fails as wanted. If it does not, no error means that it is
 // evidence of a fix.
-func (w workbench) replay(ctx context.Context, plan []byte, wanted string) (signature string, err error) {
+func (w workbench) replayPlan(ctx context.Context, plan []byte, wanted string) (signature string, err error) {
 	if err := os.WriteFile(w.path(planFile), plan, 0o666); err != nil {
 		return "", err
 	}
-	out, err := w.command(ctx, "run", "--plan", w.path(planFile), "--json")
+	out, err := w.runSelf(ctx, "run", "--plan", w.path(planFile), "--json")
 	if err != nil {
 		return "", err
 	}
@@ -95,17 +95,17 @@ func (w workbench) replay(ctx context.Context, plan []byte, wanted string) (sign
 	return "", nil
 }
 
-// shrink replaces the plan by a smaller one. A plan that cannot be shrunk, such as that of an undecided run, stays.
-func (w workbench) shrink(ctx context.Context) {
+// shrinkPlan replaces the plan by a smaller one. A plan that cannot be shrunk, such as that of an undecided run, stays.
+func (w workbench) shrinkPlan(ctx context.Context) {
 	small := w.path("small.json")
-	if _, err := w.command(ctx, "shrink", "--plan", w.path(planFile), "--out", small, "--workers", "1"); err == nil {
+	if _, err := w.runSelf(ctx, "shrink", "--plan", w.path(planFile), "--out", small, "--workers", "1"); err == nil {
 		_ = os.Rename(small, w.path(planFile))
 	}
 }
 
-// record runs the plan once more, for its files.
-func (w workbench) record(ctx context.Context, signature string) (*reproduction, error) {
-	out, err := w.command(ctx, "run", "--plan", w.path(planFile), "--trace", w.path(traceFile), "--report", w.path(pageFile))
+// recordRun runs the plan once more, for its files.
+func (w workbench) recordRun(ctx context.Context, signature string) (*reproduction, error) {
+	out, err := w.runSelf(ctx, "run", "--plan", w.path(planFile), "--trace", w.path(traceFile), "--report", w.path(pageFile))
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func (w workbench) record(ctx context.Context, signature string) (*reproduction,
 	if len(about) > maxAboutBytes {
 		about = strings.ToValidUTF8(about[:maxAboutBytes], "") + "…"
 	}
-	story, err := w.command(ctx, "explain", "--plan", w.path(planFile))
+	story, err := w.runSelf(ctx, "explain", "--plan", w.path(planFile))
 	if err != nil {
 		story = []byte(err.Error() + "\n")
 	}
@@ -129,8 +129,8 @@ func (w workbench) record(ctx context.Context, signature string) (*reproduction,
 	return r, ctx.Err()
 }
 
-// command runs this program, and returns its output unless it ended without a verdict.
-func (w workbench) command(ctx context.Context, args ...string) ([]byte, error) {
+// runSelf runs this program, and returns its output unless it ended without a verdict.
+func (w workbench) runSelf(ctx context.Context, args ...string) ([]byte, error) {
 	me, err := os.Executable()
 	if err != nil {
 		return nil, err

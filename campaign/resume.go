@@ -41,9 +41,9 @@ func (c *coordinator) plan() plan {
 	return p
 }
 
-// resume goes on with a campaign that is there, if it is this one; else it begins it.
-func (c *coordinator) resume(ctx context.Context) error {
-	if err := c.withdraw(ctx); err != nil {
+// resumeCampaign goes on with a campaign that is there, if it is this one; else it begins it.
+func (c *coordinator) resumeCampaign(ctx context.Context) error {
+	if err := c.withdrawJobs(ctx); err != nil {
 		return err
 	}
 	now := c.plan()
@@ -105,7 +105,7 @@ func (c *coordinator) restore(ctx context.Context) error {
 		seeds += g.done.Tally.Seeds
 	}
 	if seeds > 0 {
-		fmt.Fprintf(c.say, "going on after %d seeds\n", seeds)
+		fmt.Fprintf(c.say, "resuming after %d seeds\n", seeds)
 	}
 	return nil
 }
@@ -132,8 +132,8 @@ func (g *goal) restore(data []byte) error {
 	return err
 }
 
-// keep stores what is new.
-func (c *coordinator) keep(ctx context.Context) error {
+// storeProgress stores what is new.
+func (c *coordinator) storeProgress(ctx context.Context) error {
 	for _, g := range c.goals {
 		if !g.changed {
 			continue
@@ -150,13 +150,13 @@ func (c *coordinator) keep(ctx context.Context) error {
 			return err
 		}
 		data = packer.EncodeAll(data, nil)
-		if err := c.insist(ctx, "keep what has come of the campaign", func(ctx context.Context) error {
+		if err := c.retryOperation(ctx, "store the campaign's results", func(ctx context.Context) error {
 			return c.setState(ctx, g.key(), data)
 		}); err != nil {
 			return err
 		}
-		c.cases.saw(g.done.Tally, g.latest)
+		c.cases.recordFindings(g.done.Tally, g.latest)
 		g.changed = false
 	}
-	return c.insist(ctx, "keep the ledger of findings", c.cases.save)
+	return c.retryOperation(ctx, "store the ledger of findings", c.cases.saveChanges)
 }

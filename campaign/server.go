@@ -44,9 +44,9 @@ func lastAddress(dir string) string {
 func startServer(dir, listen string, certificate *tls.Certificate, a *address, say io.Writer) (*ownServer, error) {
 	last := lastAddress(dir)
 	if last != "" && findOwnServer(last, a.token) != nil {
-		return nil, fmt.Errorf("a campaign runs in %s already; name another folder with --dir", dir)
+		return nil, fmt.Errorf("a campaign is already running in %s; name another directory with --dir", dir)
 	}
-	if listen == "" && last != "" && free(last) {
+	if listen == "" && last != "" && canListen(last) {
 		listen = last
 	}
 	s, err := serve(dir, cmp.Or(listen, anyLoopbackPort), certificate, a, say)
@@ -65,7 +65,7 @@ func startServer(dir, listen string, certificate *tls.Certificate, a *address, s
 func reopenServer(dir string, a *address, say io.Writer) (*ownServer, error) {
 	_, port, _ := net.SplitHostPort(lastAddress(dir))
 	listen := net.JoinHostPort("127.0.0.1", port)
-	if port == "" || !free(listen) {
+	if port == "" || !canListen(listen) {
 		listen = anyLoopbackPort
 	}
 	return serve(dir, listen, nil, a, say)
@@ -80,12 +80,12 @@ func serverOptions(dir, listen, token string, certificate *tls.Certificate) (*se
 		return nil, fmt.Errorf("--listen: %w", err)
 	}
 	if !loopback && token == "" {
-		return nil, fmt.Errorf("--listen %s: others can reach that, so put a token in %s, here and where workers are", listen, tokenVariable)
+		return nil, fmt.Errorf("--listen %s: other machines can reach this address, so set a token in %s, here and on every worker", listen, tokenVariable)
 	}
 	host, port, _ := net.SplitHostPort(listen)
 	number, err := strconv.Atoi(port)
 	if err != nil {
-		return nil, fmt.Errorf("--listen %s: %q is no port", listen, port)
+		return nil, fmt.Errorf("--listen %s: %q is not a port", listen, port)
 	}
 	if number == 0 {
 		number = server.RANDOM_PORT
@@ -120,7 +120,7 @@ func serve(dir, listen string, certificate *tls.Certificate, a *address, say io.
 	if options.TLSConfig != nil {
 		a.url, a.tokenTLS = "tls://"+bound.String(), true
 	}
-	s.mending.Go(s.mend)
+	s.mending.Go(s.restartWhenWritable)
 	return s, nil
 }
 
@@ -133,7 +133,7 @@ func (s *ownServer) start() error {
 	running.Start()
 	if !running.ReadyForConnections(10 * time.Second) {
 		running.Shutdown()
-		return fmt.Errorf("no server can be started at %s:%d in %s", s.options.Host, s.options.Port, s.options.StoreDir)
+		return fmt.Errorf("cannot start a server at %s:%d in %s", s.options.Host, s.options.Port, s.options.StoreDir)
 	}
 	s.running = running
 	return nil
@@ -146,16 +146,16 @@ func (s *ownServer) stop() {
 	s.running.WaitForShutdown()
 }
 
-// mend starts the server again once its disk takes files: what it could not write once, it never tries again.
-func (s *ownServer) mend() {
+// restartWhenWritable starts the server again once its disk takes files: what it could not write once, it never tries again.
+func (s *ownServer) restartWhenWritable() {
 	for {
 		select {
 		case <-s.end:
 			return
 		case <-s.failed:
 		}
-		fmt.Fprintf(s.say, "nothing can be written in %s: is its disk full? All wait until that can be done again, and nothing is lost\n", s.options.StoreDir)
-		for !s.writes() {
+		fmt.Fprintf(s.say, "cannot write to %s; is the disk full? The campaign waits until it can, and no results are lost\n", s.options.StoreDir)
+		for !s.hasDiskSpace() {
 			select {
 			case <-s.end:
 				return
@@ -175,8 +175,8 @@ func (s *ownServer) mend() {
 	}
 }
 
-// writes reports whether there is room for more than a few results.
-func (s *ownServer) writes() bool {
+// hasDiskSpace reports whether there is room for more than a few results.
+func (s *ownServer) hasDiskSpace() bool {
 	f, err := os.CreateTemp(s.options.StoreDir, ".room")
 	if err != nil {
 		return false
@@ -226,8 +226,8 @@ func findOwnServer(hostPort, token string) *address {
 	return nil
 }
 
-// free reports whether an address can be listened on.
-func free(address string) bool {
+// canListen reports whether an address can be listened on.
+func canListen(address string) bool {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return false

@@ -42,7 +42,7 @@ func parseDatabase(url string) (database, error) {
 		source := "file:" + file + "?_pragma=busy_timeout(10000)&_txlock=immediate"
 		return database{driver: "sqlite3", source: source, file: file}, nil
 	}
-	return database{}, fmt.Errorf("--ledger: %q is no database; write postgres://HOST/NAME or sqlite:FILE", scheme)
+	return database{}, fmt.Errorf("--ledger: %q is not a database URL; use postgres://HOST/NAME or sqlite:FILE", scheme)
 }
 
 // openSQL opens a ledger for a campaign, and creates or migrates its tables.
@@ -61,7 +61,7 @@ func readSQL(ctx context.Context, url string) (*sqlLedger, error) {
 		}
 		version, err := schemaVersion(ctx, db.QueryRowContext)
 		if err != nil && version == 0 {
-			return fmt.Errorf("this database holds no ledger that can be read: %w", err)
+			return fmt.Errorf("this database has no readable ledger: %w", err)
 		}
 		return err
 	})
@@ -86,7 +86,7 @@ func connectSQL(url string, prepare func(d database, db *sql.DB) error) (*sqlLed
 func schemaVersion(ctx context.Context, query func(context.Context, string, ...any) *sql.Row) (version int, err error) {
 	err = query(ctx, `SELECT COALESCE(MAX(version), 0) FROM seedbed_schema`).Scan(&version)
 	if version > len(migrations) {
-		err = fmt.Errorf("its tables are of version %d, which is newer than what this build knows, %d", version, len(migrations))
+		err = fmt.Errorf("its schema has version %d, but this build supports only up to %d", version, len(migrations))
 	}
 	return version, err
 }

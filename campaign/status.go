@@ -76,10 +76,10 @@ func (m *meter) rate(now time.Time, seeds int64) float64 {
 	return 0
 }
 
-// status sums up where the campaign is.
-func (c *coordinator) status() *Status {
+// buildStatus sums up where the campaign is.
+func (c *coordinator) buildStatus() *Status {
 	now := time.Now()
-	s := &Status{Build: thisBuild(), At: now.UTC(), Elapsed: now.Sub(c.began).Seconds(), Findings: c.cases.list()}
+	s := &Status{Build: thisBuild(), At: now.UTC(), Elapsed: now.Sub(c.began).Seconds(), Findings: c.cases.listEntries()}
 	for _, g := range c.goals {
 		t := g.done.Tally
 		one := ScenarioStatus{
@@ -111,8 +111,8 @@ func (c *coordinator) status() *Status {
 	return s
 }
 
-// publish leaves the status where the command status finds it.
-func (c *coordinator) publish(ctx context.Context, s *Status) {
+// publishStatus leaves the status where the command status finds it.
+func (c *coordinator) publishStatus(ctx context.Context, s *Status) {
 	data, err := json.Marshal(s)
 	if err == nil {
 		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -125,7 +125,7 @@ func (c *coordinator) publish(ctx context.Context, s *Status) {
 func (q *queue) readStatus(ctx context.Context) (*Status, error) {
 	stored, err := q.getState(ctx, "status")
 	if errors.Is(err, jetstream.ErrKeyNotFound) {
-		return nil, errors.New("no campaign of that name has begun there")
+		return nil, errors.New("no campaign of that name has run on this server")
 	}
 	if err != nil {
 		return nil, err
@@ -138,8 +138,8 @@ func (q *queue) readStatus(ctx context.Context) (*Status, error) {
 	return s, json.Unmarshal(data, s)
 }
 
-// write prints the status as tables.
-func (s *Status) write(w io.Writer) error {
+// writeTables prints the status as tables.
+func (s *Status) writeTables(w io.Writer) error {
 	fmt.Fprintf(w, "%d seeds, %.0f per second, %d workers, updated %v ago\n\n", s.Seeds, s.SeedsPerSecond, len(s.Workers), time.Since(s.At).Round(time.Second))
 	var t cmdline.Table
 	t.Add("scenario", "seeds", "failed", "sometimes", "covered")

@@ -58,7 +58,7 @@ func TestAServerBeyondLoopbackIsVerifiedByItsToken(t *testing.T) {
 		assert.NoError(t, connectEncrypted(address{url: scheme + at, token: "secret"}))
 	}
 	url := "tls://" + at
-	assert.EqualError(t, connectEncrypted(address{url: url, token: "guess"}), url+" has another token than the one in SEEDBED_TOKEN")
+	assert.EqualError(t, connectEncrypted(address{url: url, token: "guess"}), url+" rejected the token in SEEDBED_TOKEN")
 	assert.ErrorContains(t, connectEncrypted(address{url: url}), "its token verifies: set SEEDBED_TOKEN")
 	ca, _ := writeCertificate(t, "localhost")
 	assert.ErrorContains(t, connectEncrypted(address{url: url, token: "secret", ca: ca}), "leave out --ca")
@@ -69,7 +69,7 @@ func TestWorkersRefuseAServerThatDoesNotKnowTheToken(t *testing.T) {
 	config, err := serverTLS("another", nil)
 	require.NoError(t, err)
 	welcoming := startNATS(t, &server.Options{TLSConfig: config, TLSTimeout: 30}) // it would accept any token
-	assert.ErrorContains(t, connectEncrypted(address{url: "tls://" + welcoming, token: "secret"}), "has another token")
+	assert.ErrorContains(t, connectEncrypted(address{url: "tls://" + welcoming, token: "secret"}), "rejected the token")
 	plain := startNATS(t, &server.Options{})
 	assert.ErrorContains(t, connectEncrypted(address{url: "tls://" + plain, token: "secret"}), "has no TLS")
 }
@@ -79,7 +79,7 @@ func TestTheUsersCertificate(t *testing.T) {
 	o.token = "secret"
 	o.certFile, o.keyFile = writeCertificate(t, "localhost")
 	require.NoError(t, o.checkListeners())
-	_, leave, err := o.enter(t.Context(), io.Discard)
+	_, leave, err := o.joinQueue(t.Context(), io.Discard)
 	require.NoError(t, err, "the campaign reaches its server at 127.0.0.1, for which the certificate is not valid")
 	defer leave()
 
@@ -87,14 +87,14 @@ func TestTheUsersCertificate(t *testing.T) {
 	assert.NoError(t, connectEncrypted(address{url: byName, token: "secret", ca: o.certFile}))
 	assert.ErrorContains(t, connectEncrypted(address{url: byName, token: "secret"}), "name its authority with --ca FILE")
 	assert.ErrorContains(t, connectEncrypted(address{url: o.url, token: "secret", ca: o.certFile}), "is not trusted")
-	assert.ErrorContains(t, connectEncrypted(address{url: byName, token: "guess", ca: o.certFile}), "refuses to let this in")
+	assert.ErrorContains(t, connectEncrypted(address{url: byName, token: "guess", ca: o.certFile}), "requires authentication")
 
 	second := options{name: "test", dir: o.dir, listen: anyLoopbackPort}
-	_, _, err = second.enter(t.Context(), io.Discard)
+	_, _, err = second.joinQueue(t.Context(), io.Discard)
 	assert.ErrorContains(t, err, "already")
 
 	var w window
-	url, shut, err := w.open(o.page)
+	url, shut, err := w.servePage(o.page)
 	require.NoError(t, err)
 	defer shut()
 	roots := x509.NewCertPool()
@@ -129,7 +129,7 @@ func TestThePageAnswersOnlyItsOwnHosts(t *testing.T) {
 		{pageOptions{listen: "0.0.0.0:443", certificate: certificate}, "seedbed.ci.example", "ci.example other.example"},
 	} {
 		require.NoError(t, c.page.check())
-		handler := c.page.guard(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		handler := c.page.guardHosts(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 		for want, hosts := range map[int]string{http.StatusOK: c.served, http.StatusForbidden: c.refused} {
 			for host := range strings.FieldsSeq(hosts) {
 				r, out := httptest.NewRequest(http.MethodGet, "/status.json", nil), httptest.NewRecorder()

@@ -46,7 +46,7 @@ func Work(registry *harness.Registry, args []string, stdout, stderr io.Writer) (
 		RunE: func(_ *cobra.Command, args []string) error { return o.runWorker(registry, args, stderr) },
 	}
 	f := c.Flags()
-	o.flags(f)
+	o.defineFlags(f)
 	f.StringVar(&o.name, "name", defaultName, "join this `CAMPAIGN`")
 	f.IntVar(&o.slots, "workers", runtime.GOMAXPROCS(0), "run `N` jobs at once, each in its own process")
 	f.BoolVar(&o.tokenTLS, tokenTLSFlag, false, "verify the server by its token, even if it has another certificate")
@@ -68,7 +68,7 @@ func (o *workerOptions) runWorker(registry *harness.Registry, args []string, std
 	case o.slots < 1:
 		return fmt.Errorf("--workers: must be at least 1, not %d", o.slots)
 	}
-	if err := named(o.name); err != nil {
+	if err := checkName(o.name); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -90,7 +90,7 @@ func (o *workerOptions) runWorker(registry *harness.Registry, args []string, std
 	}
 	if !o.attached { // otherwise the parent has printed these
 		fmt.Fprint(stderr, o.plaintextWarning(c))
-		fmt.Fprint(stderr, q.offBy(time.Now()))
+		fmt.Fprint(stderr, q.clockSkewWarning(time.Now()))
 	}
 	if o.slots > 1 {
 		return keepWorkers(ctx, o.slots, &o.address, o.name, stderr)
@@ -98,7 +98,7 @@ func (o *workerOptions) runWorker(registry *harness.Registry, args []string, std
 	host, _ := os.Hostname()
 	w := &worker{queue: q, registry: registry, name: fmt.Sprintf("%s/%d", host, os.Getpid()), known: map[string]bool{}, dog: harness.ExitWatchdog(stderr)}
 	w.sweep = w.sweepJob
-	return w.work(ctx)
+	return w.processJobs(ctx)
 }
 
 // worker runs one job after the other.
@@ -111,19 +111,19 @@ type worker struct {
 	dog      *harness.Watchdog
 }
 
-func (w *worker) work(ctx context.Context) error {
+func (w *worker) processJobs(ctx context.Context) error {
 	for ctx.Err() == nil {
 		m, err := w.jobs.Next(jetstream.FetchMaxWait(5 * time.Second))
 		switch {
 		case errors.Is(err, nats.ErrTimeout):
 			continue
-		case w.closed() != nil:
-			return w.closed()
+		case w.closedError() != nil:
+			return w.closedError()
 		case err != nil: // the server is away, as the connection has said
 			pause(ctx, time.Second)
 			continue
 		}
-		if err := w.do(ctx, m); err != nil {
+		if err := w.runJob(ctx, m); err != nil {
 			return err
 		}
 	}
@@ -137,33 +137,33 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// do runs a job. The answer is stored before the job is gone, so that one of them is always there.
-func (w *worker) do(ctx context.Context, m jetstream.Msg) error {
+// runJob runs a job. The answer is stored before the job is gone, so that one of them is always there.
+func (w *worker) runJob(ctx context.Context, m jetstream.Msg) error {
 	var j job
-	if err := w.read(ctx, m, &j); isPermanent(err) {
+	if err := w.decodeMessage(ctx, m, &j); isPermanent(err) {
 		return m.Term()
 	} else if err != nil {
 		return nil // the job is delivered again
 	}
 	a := answer{Job: j, Worker: w.name}
 	if meta, err := m.Metadata(); err != nil || meta.NumDelivered <= trials {
-		defer w.atIt(m)()
+		defer w.keepJobAlive(m)()
 		part, err := w.sweep(ctx, &j)
 		switch {
 		case err != nil:
-			w.handBack(m, &j)
+			w.requeueJob(m, &j)
 			return err
 		case ctx.Err() != nil:
-			w.handBack(m, &j)
+			w.requeueJob(m, &j)
 			return nil
 		}
-		if err := a.fill(part); err != nil {
+		if err := a.setResults(part); err != nil {
 			return err
 		}
 	}
-	err := w.put(ctx, "answers", &j, a)
+	err := w.publishMessage(ctx, "answers", &j, a)
 	if isPermanent(err) { // another worker would fail alike, so the coordinator must stop
-		err = w.put(ctx, "answers", &j, answer{Job: j, Worker: w.name, Error: err.Error()})
+		err = w.publishMessage(ctx, "answers", &j, answer{Job: j, Worker: w.name, Error: err.Error()})
 	}
 	if err == nil {
 		w.acknowledge(ctx, m)
@@ -173,8 +173,8 @@ func (w *worker) do(ctx context.Context, m jetstream.Msg) error {
 	return nil
 }
 
-// fill sets the results of an answer, or the error of a misconfigured scenario, which ends the campaign as it ends a sweep.
-func (a *answer) fill(part *results.Part) (err error) {
+// setResults sets the results of an answer, or the error of a misconfigured scenario, which ends the campaign as it ends a sweep.
+func (a *answer) setResults(part *results.Part) (err error) {
 	if part.Tally.Err != nil {
 		a.Error = part.Tally.Err.Error()
 		return nil
@@ -186,17 +186,17 @@ func (a *answer) fill(part *results.Part) (err error) {
 	return err
 }
 
-// handBack leaves a job to somebody else, as one that nobody has tried.
-func (w *worker) handBack(m jetstream.Msg, j *job) {
+// requeueJob leaves a job to somebody else, as one that nobody has tried.
+func (w *worker) requeueJob(m jetstream.Msg, j *job) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	if w.put(ctx, "jobs", j, j) == nil { // else it is given to somebody else in a while
+	if w.publishMessage(ctx, "jobs", j, j) == nil { // else it is given to somebody else in a while
 		_ = m.Ack()
 	}
 }
 
-// atIt keeps a job from being given to somebody else.
-func (w *worker) atIt(m jetstream.Msg) (stop func()) {
+// keepJobAlive keeps a job from being given to somebody else.
+func (w *worker) keepJobAlive(m jetstream.Msg) (stop func()) {
 	done := make(chan struct{})
 	go func() {
 		for tick := time.NewTicker(patience / 3); ; {
@@ -215,19 +215,19 @@ func (w *worker) atIt(m jetstream.Msg) (stop func()) {
 // sweepJob runs the seeds of a job. An error says that this worker is none of the campaign's.
 func (w *worker) sweepJob(ctx context.Context, j *job) (*results.Part, error) {
 	if j.Build != thisBuild() {
-		return nil, fmt.Errorf("this worker is of another build than the campaign, which is of %s: this is %s", j.Build, thisBuild())
+		return nil, fmt.Errorf("this worker's build differs from the campaign's: the campaign has %s, the worker %s", j.Build, thisBuild())
 	}
 	s, err := w.registry.Find(j.Scenario)
 	if err != nil {
-		return nil, fmt.Errorf("this worker is of another build than the campaign: %w", err)
+		return nil, fmt.Errorf("this worker's build differs from the campaign's: %w", err)
 	}
 	if s.Digest != j.Digest {
-		return nil, fmt.Errorf("this worker has another version of %s than the campaign (%s, not %s): "+
-			"the program, its files and the release of Go must be the same", s.Name, s.Digest, j.Digest)
+		return nil, fmt.Errorf("this worker has a different version of %s than the campaign (%s, not %s): "+
+			"the program, its files and the Go release must be the same", s.Name, s.Digest, j.Digest)
 	}
 	if !w.known[j.Scenario] {
 		if r := s.Watched(s.Plan(j.Seed), harness.Options{}, w.dog); r.Hash != j.Hash {
-			return nil, fmt.Errorf("this worker is of another build than the campaign: seed %d of %s is another run here, with hash %016x and not %016x", j.Seed, s.Name, r.Hash, j.Hash)
+			return nil, fmt.Errorf("this worker's build differs from the campaign's: seed %d of %s has the hash %016x here, not %016x", j.Seed, s.Name, r.Hash, j.Hash)
 		}
 		w.known[j.Scenario] = true
 	}

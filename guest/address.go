@@ -50,8 +50,8 @@ func (m *machine) Source(address uint32) uint32 {
 	return addressOf(m.ID())
 }
 
-// has reports whether a program can listen at an address: EADDRNOTAVAIL if it is another node's, or nobody's.
-func (m *machine) has(address uint32) error {
+// checkLocalAddress reports whether a program can listen at an address: EADDRNOTAVAIL if it is another node's, or nobody's.
+func (m *machine) checkLocalAddress(address uint32) error {
 	if id, err := m.Find(address); err != nil || id != m.ID() {
 		return wasi.EADDRNOTAVAIL
 	}

@@ -16,7 +16,7 @@ type asserting struct {
 func newAsserting(g *process) asserting { return asserting{process: g, line: new([]byte)} }
 
 func (a asserting) write(b []byte) (int, error) {
-	a.process.lines(a.line, b, func(line string) { a.process.options.Assert(a.process.Env, line) })
+	a.process.splitLines(a.line, b, func(line string) { a.process.options.Assert(a.process.Env, line) })
 	return len(b), nil
 }
 
@@ -26,7 +26,7 @@ func (c call) openAsserting() error {
 		return wasi.ENOENT
 	}
 	looked := c.looked
-	c.put32(8, c.open(newAsserting(c.process)))
+	c.put32(8, c.addDescriptor(newAsserting(c.process)))
 	c.looked = looked
 	return nil
 }

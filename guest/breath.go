@@ -22,7 +22,7 @@ const endless = "it computes without a pause, in "
 func breathes(c call) error {
 	c.instance.globals[len(c.instance.globals)-1].Set(breath)
 	if c.breaths++; c.breaths*(breath/1_000_000) > cmp.Or(c.options.Busy, busy) {
-		panic(&exhausted{"calls", endless + c.where()})
+		panic(&exhausted{"calls", endless + c.describeStack()})
 	}
 	if c.breaths > 1 { // one comes now and then to any program
 		pulse.Beat()

@@ -16,12 +16,12 @@ type call struct {
 	args []uint64
 }
 
-func (c call) number(i int) uint32 { return uint32(c.args[i]) }
-func (c call) long(i int) int64    { return int64(c.args[i]) }
+func (c call) uint32Arg(i int) uint32 { return uint32(c.args[i]) }
+func (c call) int64Arg(i int) int64   { return int64(c.args[i]) }
 
 // bytes is the program's memory that argument i points to, as long as the next argument says.
 func (c call) bytes(i int) []byte {
-	b, ok := c.memory.read(c.number(i), c.number(i+1))
+	b, ok := c.memory.read(c.uint32Arg(i), c.uint32Arg(i+1))
 	if !ok {
 		panic(wasi.EINVAL) // a program that Go compiled never does this
 	}
@@ -29,16 +29,16 @@ func (c call) bytes(i int) []byte {
 }
 
 // put32 and put64 write to where argument i points.
-func (c call) put32(i int, v uint32) { c.memory.write32(c.number(i), v) }
-func (c call) put64(i int, v uint64) { c.memory.write64(c.number(i), v) }
+func (c call) put32(i int, v uint32) { c.memory.write32(c.uint32Arg(i), v) }
+func (c call) put64(i int, v uint64) { c.memory.write64(c.uint32Arg(i), v) }
 
-// each has do done with each part of the memory that argument i lists, whose number the next argument is, until one is not done
+// forEachBuffer has do done with each part of the memory that argument i lists, whose number the next argument is, until one is not done
 // whole, and returns how many bytes were.
-func (c call) each(i int, do func(b []byte) (int, error)) (uint32, error) {
+func (c call) forEachBuffer(i int, do func(b []byte) (int, error)) (uint32, error) {
 	done := uint32(0)
-	for k := range c.number(i + 1) {
-		at := c.memory.read32(c.number(i) + 8*k)
-		length := c.memory.read32(c.number(i) + 8*k + 4)
+	for k := range c.uint32Arg(i + 1) {
+		at := c.memory.read32(c.uint32Arg(i) + 8*k)
+		length := c.memory.read32(c.uint32Arg(i) + 8*k + 4)
 		b, ok := c.memory.read(at, length)
 		if !ok {
 			return done, wasi.EINVAL
@@ -71,8 +71,8 @@ type calling struct {
 	process *process
 }
 
-// provide makes functions known to programs, as a module of this name.
-func provide(ctx context.Context, r wazero.Runtime, module string, list []definition) error {
+// registerHostModule makes functions known to programs, as a module of this name.
+func registerHostModule(ctx context.Context, r wazero.Runtime, module string, list []definition) error {
 	b := r.NewHostModuleBuilder(module)
 	for _, d := range list {
 		types := make([]api.ValueType, len(d.args))
@@ -87,7 +87,7 @@ func provide(ctx context.Context, r wazero.Runtime, module string, list []defini
 			results = nil
 		}
 		b.NewFunctionBuilder().WithGoFunction(api.GoFunc(func(ctx context.Context, stack []uint64) {
-			if e := ctx.(*calling).process.answer(d.do, stack); len(stack) > 0 {
+			if e := ctx.(*calling).process.handleCall(d.do, stack); len(stack) > 0 {
 				stack[0] = uint64(e)
 			}
 		}), types, results).Export(d.name)
@@ -96,11 +96,11 @@ func provide(ctx context.Context, r wazero.Runtime, module string, list []defini
 	return err
 }
 
-// answer does a call, and returns its error number.
-func (g *process) answer(do func(c call) error, args []uint64) wasi.Errno {
+// handleCall does a call, and returns its error number.
+func (g *process) handleCall(do func(c call) error, args []uint64) wasi.Errno {
 	g.maybeEnd()
 	if g.calls++; g.calls > mostCalls {
-		panic(&exhausted{"calls", endless + g.where()})
+		panic(&exhausted{"calls", endless + g.describeStack()})
 	}
 	switch err := do(call{g, args}); err := err.(type) {
 	case nil:

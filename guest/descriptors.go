@@ -78,9 +78,9 @@ type output struct {
 
 func (o output) write(b []byte) (int, error) {
 	if o.spoken {
-		o.process.speak(b)
+		o.process.writeConsole(b)
 	} else {
-		o.process.print(b)
+		o.process.writeOutput(b)
 	}
 	return len(b), nil
 }

@@ -38,7 +38,7 @@ const (
 	dataCountSection = 12
 )
 
-var errShort = errors.New("the file ends early")
+var errShort = errors.New("the file is truncated")
 
 // newImage takes a WebAssembly module apart.
 func newImage(file []byte) (i *image, err error) {
@@ -49,7 +49,7 @@ func newImage(file []byte) (i *image, err error) {
 	}()
 	const header = 8
 	if len(file) < header || string(file[:4]) != "\x00asm" {
-		return nil, errors.New("it is no WebAssembly module")
+		return nil, errors.New("it is not a WebAssembly module")
 	}
 	i = &image{code: slices.Clone(file[:header])}
 	runs, breathe, memory := false, 0, 0
@@ -60,12 +60,12 @@ func newImage(file []byte) (i *image, err error) {
 		case dataCountSection:
 			continue
 		case dataSection:
-			if i.data, err = segments(wasm.Read(body)); err != nil {
+			if i.data, err = readSegments(wasm.Read(body)); err != nil {
 				return nil, err
 			}
 			continue
 		case importSection:
-			if i.imports, breathe = imports(wasm.Read(body)); breathe < 0 {
+			if i.imports, breathe = countImports(wasm.Read(body)); breathe < 0 {
 				return nil, fmt.Errorf("it has no function %s", breatheCall)
 			}
 		case globalSection:
@@ -76,7 +76,7 @@ func newImage(file []byte) (i *image, err error) {
 		case codeSection:
 			body = wasm.Improve(body, memory, breathe, i.globals-1)
 		case exportSection:
-			runs = slices.Contains(exports(wasm.Read(body)), entryPoint)
+			runs = slices.Contains(readExports(wasm.Read(body)), entryPoint)
 			body = exportGlobals(wasm.Read(body), i.globals)
 		case customSection:
 			if r := wasm.Read(body); string(r.Bytes(r.Number())) == "name" {
@@ -93,9 +93,9 @@ func newImage(file []byte) (i *image, err error) {
 	return i, nil
 }
 
-// unchanged is how much of a program's memory is as in its file, from the beginning on. Go puts what never changes before all variables:
+// unchangedBytes is how much of a program's memory is as in its file, from the beginning on. Go puts what never changes before all variables:
 // tables of functions, types and texts, which are more than half of what a program has when it starts.
-func (i *image) unchanged(memory []byte) int {
+func (i *image) unchangedBytes(memory []byte) int {
 	first := make([]byte, len(memory))
 	for _, part := range i.data {
 		copy(first[part.at:], part.data)
@@ -113,12 +113,12 @@ const (
 	entryPoint = "seedbed_main"
 )
 
-func segments(r *wasm.Reader) ([]segment, error) {
+func readSegments(r *wasm.Reader) ([]segment, error) {
 	const active, constant = 0, 0x41
 	list := make([]segment, r.Number())
 	for i := range list {
 		if r.Byte() != active || r.Byte() != constant {
-			return nil, errors.New("its data has no fixed place")
+			return nil, errors.New("a data segment has no constant address")
 		}
 		list[i].at = uint32(r.Signed())
 		r.Byte() // the end of the place
@@ -127,7 +127,7 @@ func segments(r *wasm.Reader) ([]segment, error) {
 	return list, nil
 }
 
-func exports(r *wasm.Reader) (names []string) {
+func readExports(r *wasm.Reader) (names []string) {
 	for range r.Number() {
 		names = append(names, string(r.Bytes(r.Number())))
 		r.Byte()
@@ -136,9 +136,9 @@ func exports(r *wasm.Reader) (names []string) {
 	return names
 }
 
-// imports counts the functions that a program imports, and returns which of them is to be called by loops; -1 if it is not there. Go
+// countImports counts the functions that a program imports, and returns which of them is to be called by loops; -1 if it is not there. Go
 // imports nothing but functions.
-func imports(r *wasm.Reader) (count, breathe int) {
+func countImports(r *wasm.Reader) (count, breathe int) {
 	breathe = -1
 	count = r.Number()
 	for i := range count {

@@ -18,8 +18,8 @@ type instance struct {
 	blank   snapshot // the size and the globals that it was made with
 }
 
-// load gives a process an instance that is as a snapshot has it. With nil it is as new, and its memory is zero.
-func (g *process) load(s *snapshot) (err error) {
+// loadInstance gives a process an instance that is as a snapshot has it. With nil it is as new, and its memory is zero.
+func (g *process) loadInstance(s *snapshot) (err error) {
 	g.context = &calling{context.Background(), g}
 	if g.instance = g.program.pool.get(); g.instance == nil {
 		if g.instance, err = g.program.newInstance(); err != nil {
@@ -29,10 +29,10 @@ func (g *process) load(s *snapshot) (err error) {
 	if s == nil {
 		s = &g.instance.blank
 	}
-	if g.starved = int64(s.size) > g.most(); g.starved {
+	if g.starved = int64(s.size) > g.memoryLimit(); g.starved {
 		return errors.New("the program does not fit into its memory")
 	}
-	return g.instance.begin(g, s)
+	return g.instance.resetState(g, s)
 }
 
 func (p *Program) newInstance() (*instance, error) {
@@ -50,12 +50,12 @@ func (p *Program) newInstance() (*instance, error) {
 	for i := range p.image.globals {
 		in.globals = append(in.globals, in.module.ExportedGlobal(globalName(i)).(api.MutableGlobal))
 	}
-	in.blank.size, in.blank.globals = int(in.module.Memory().Size()), in.values()
+	in.blank.size, in.blank.globals = int(in.module.Memory().Size()), in.readGlobals()
 	return in, nil
 }
 
-// begin leaves nothing of the process before.
-func (in *instance) begin(g *process, s *snapshot) error {
+// resetState leaves nothing of the process before.
+func (in *instance) resetState(g *process, s *snapshot) error {
 	if err := in.restore(s, g.program.pool.file()); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (in *instance) begin(g *process, s *snapshot) error {
 	in.process = nil
 	in.module.Memory().Grow(1)
 	if in.process = g; int(in.module.Memory().Size()) != s.size {
-		return errors.New("the runtime does not let memory begin anew")
+		return errors.New("the runtime cannot reset the program's memory")
 	}
 	g.memory = in.all[:s.size]
 	for i, value := range s.globals {
@@ -72,8 +72,8 @@ func (in *instance) begin(g *process, s *snapshot) error {
 	return nil
 }
 
-// values are those of the globals.
-func (in *instance) values() (list []uint64) {
+// readGlobals are those of the globals.
+func (in *instance) readGlobals() (list []uint64) {
 	for _, global := range in.globals {
 		list = append(list, global.Get())
 	}

@@ -30,7 +30,7 @@ type machine struct {
 func newMachine(p *sim.Proc, o *Options, name string) *machine {
 	m := &machine{
 		Proc: p, name: name, knows: map[sim.NodeID]bool{p.ID(): true},
-		streams: tcp.New(p), tree: files.New(p.Disk(), given(o, name, p.ID())), syncs: map[sim.Timer]*syncing{}, sockets: map[uint64]*tcp.Listener{}, heard: map[sim.NodeID]bool{},
+		streams: tcp.New(p), tree: files.New(p.Disk(), defaultFiles(o, name, p.ID())), syncs: map[sim.Timer]*syncing{}, sockets: map[uint64]*tcp.Listener{}, heard: map[sim.NodeID]bool{},
 	}
 	m.packets = udp.New(p, m)
 	m.tree.SetClock(p.Now)
@@ -40,9 +40,9 @@ func newMachine(p *sim.Proc, o *Options, name string) *machine {
 	return m
 }
 
-// pass lets time pass until something has arrived or is due, at most until this time of Elapsed. What the network owes, such as an
+// waitForEvent lets time pass until something has arrived or is due, at most until this time of Elapsed. What the network owes, such as an
 // acknowledgement, leaves before that: a program that has answered meanwhile has sent it along.
-func (m *machine) pass(until time.Duration) {
+func (m *machine) waitForEvent(until time.Duration) {
 	due, waits := m.streams.Due()
 	if waits && due <= m.Elapsed() {
 		m.streams.Tick()
@@ -60,7 +60,7 @@ func (m *machine) pass(until time.Duration) {
 		if !came {
 			return
 		}
-		m.receive(mail)
+		m.receiveMessage(mail)
 		timeout = 0
 	}
 }
@@ -68,18 +68,18 @@ func (m *machine) pass(until time.Duration) {
 // never is a time that does not come.
 const never = time.Duration(1<<63 - 1)
 
-// rest has the machine run without a program for a time, so that who connects is refused.
-func (m *machine) rest(d time.Duration) {
+// idleFor has the machine run without a program for a time, so that who connects is refused.
+func (m *machine) idleFor(d time.Duration) {
 	until := never
 	if d != sim.Forever {
 		until = m.Elapsed() + d
 	}
 	for m.Elapsed() < until {
-		m.pass(until)
+		m.waitForEvent(until)
 	}
 }
 
-func (m *machine) receive(mail sim.Mail) {
+func (m *machine) receiveMessage(mail sim.Mail) {
 	timer, timed := mail.Msg.(sim.Timer)
 	switch {
 	case !timed:

@@ -29,21 +29,21 @@ const (
 )
 
 func mapFile(c call) error {
-	f, err := c.file(0)
+	f, err := c.fileArg(0)
 	if err != nil {
 		return err
 	}
 	b := c.bytes(2)
-	writes := c.number(4) != 0
+	writes := c.uint32Arg(4) != 0
 	if writes && !f.file.Writable() {
 		return wasi.EACCES
 	}
-	if n := min(int64(len(b)), f.file.Size()-c.long(1)); n > 0 {
-		if _, err := f.file.ReadAt(b[:n], c.long(1)); err != nil {
+	if n := min(int64(len(b)), f.file.Size()-c.int64Arg(1)); n > 0 {
+		if _, err := f.file.ReadAt(b[:n], c.int64Arg(1)); err != nil {
 			return err
 		}
 	}
-	m := &mapping{file: f.file, offset: c.long(1), pointer: c.number(2), length: c.number(3)}
+	m := &mapping{file: f.file, offset: c.int64Arg(1), pointer: c.uint32Arg(2), length: c.uint32Arg(3)}
 	if writes {
 		m.shown = slices.Clone(b)
 	}
@@ -52,17 +52,17 @@ func mapFile(c call) error {
 }
 
 func unmapFile(c call) error {
-	m := c.mapping(c.number(0))
+	m := c.findMapping(c.uint32Arg(0))
 	if m == nil {
 		return wasi.EINVAL
 	}
-	c.write(m)
+	c.writeDirtyPages(m)
 	c.maps = slices.DeleteFunc(c.maps, func(o *mapping) bool { return o == m })
 	return nil
 }
 
-// mapping is the one that has this address.
-func (g *process) mapping(address uint32) *mapping {
+// findMapping is the one that has this address.
+func (g *process) findMapping(address uint32) *mapping {
 	for _, m := range g.maps {
 		if m.pointer <= address && address-m.pointer < m.length {
 			return m
@@ -71,8 +71,8 @@ func (g *process) mapping(address uint32) *mapping {
 	return nil
 }
 
-// write writes the pages that the program has changed. Those behind the file's end have no place in it.
-func (g *process) write(m *mapping) {
+// writeDirtyPages writes the pages that the program has changed. Those behind the file's end have no place in it.
+func (g *process) writeDirtyPages(m *mapping) {
 	if m.shown == nil {
 		return
 	}
@@ -87,11 +87,11 @@ func (g *process) write(m *mapping) {
 	}
 }
 
-// settle writes what only memory has of a file; nil stands for all.
-func (g *process) settle(f *files.File) {
+// flushMappings writes what only memory has of a file; nil stands for all.
+func (g *process) flushMappings(f *files.File) {
 	for _, m := range g.maps {
 		if f == nil || m.file.Is(f) {
-			g.write(m)
+			g.writeDirtyPages(m)
 		}
 	}
 }
@@ -100,12 +100,12 @@ func (g *process) settle(f *files.File) {
 func (g *process) maybeWriteBack() {
 	if len(g.maps) > 0 && g.Elapsed() >= g.wroteBack+writeBack {
 		g.wroteBack = g.Elapsed()
-		g.settle(nil)
+		g.flushMappings(nil)
 	}
 }
 
-// written keeps memory that shows a file equal to it. Without data, the file was cut at offset.
-func (g *process) written(f *files.File, data []byte, offset int64) {
+// updateMappings keeps memory that shows a file equal to it. Without data, the file was cut at offset.
+func (g *process) updateMappings(f *files.File, data []byte, offset int64) {
 	for _, m := range g.maps {
 		if !m.file.Is(f) {
 			continue

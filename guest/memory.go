@@ -24,7 +24,7 @@ type memory struct {
 func newMemory() (memory, error) {
 	all, err := reserve(MostMemory)
 	if err != nil {
-		return memory{}, fmt.Errorf("no memory for a program: %w", err)
+		return memory{}, fmt.Errorf("cannot allocate memory for a program: %w", err)
 	}
 	return memory{all: all}, nil
 }
@@ -38,7 +38,7 @@ func (m *memory) restore(s *snapshot, file *os.File) (err error) {
 		err = show(m.all[:s.shared], file)
 	}
 	if err != nil {
-		return fmt.Errorf("no memory for a program: %w", err)
+		return fmt.Errorf("cannot allocate memory for a program: %w", err)
 	}
 	done := s.shared
 	for _, part := range s.memory {
@@ -57,8 +57,8 @@ func (m *memory) clear(from, to int) {
 	}
 }
 
-// nonzero returns copies of the parts of memory behind a place that are not zero. Most of a Go program's variables are, before main.
-func nonzero(memory []byte, from int) (parts []segment) {
+// copyNonzeroRanges returns copies of the parts of memory behind a place that are not zero. Most of a Go program's variables are, before main.
+func copyNonzeroRanges(memory []byte, from int) (parts []segment) {
 	var zeros [4096]byte
 	for at := from; at < len(memory); at += len(zeros) {
 		begin := at
@@ -78,7 +78,7 @@ func (m *memory) Reallocate(size uint64) []byte {
 	case m.process == nil && m.first > 0:
 		size = uint64(m.first)
 	case m.process == nil: // the instance is being made
-	case size > uint64(m.process.most()):
+	case size > uint64(m.process.memoryLimit()):
 		m.process.starved = true
 		return nil
 	default:

@@ -16,11 +16,13 @@ func TestMemoryBeginsAnew(t *testing.T) {
 	defer p.close()
 	text := bytes.Repeat([]byte("seedbed!"), pageSize/8)
 	content := slices.Concat(text, text, make([]byte, pageSize/2), text, make([]byte, pageSize/2))
-	shared := p.share(content, 2*pageSize)
+	shared := p.shareSnapshot(content, 2*pageSize)
 	if runtime.GOOS == "linux" {
 		require.Equal(t, 2*pageSize, shared)
 	}
-	sharing := func(n int) *snapshot { return &snapshot{shared: n, size: len(content), memory: nonzero(content, n)} }
+	sharing := func(n int) *snapshot {
+		return &snapshot{shared: n, size: len(content), memory: copyNonzeroRanges(content, n)}
+	}
 	whole, less, none := sharing(shared), sharing(min(shared, pageSize)), &snapshot{size: pageSize}
 	m, err := newMemory()
 	require.NoError(t, err)

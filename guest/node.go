@@ -16,7 +16,7 @@ func (p *Program) Nodes(o Options) func(id sim.NodeID) sim.Node {
 	starts := map[sim.NodeID]int{}
 	return func(sim.NodeID) sim.Node {
 		n := &node{program: p, options: &o, starts: starts}
-		n.Node = sim.Spawn(n.live)
+		n.Node = sim.Spawn(n.runNode)
 		return n
 	}
 }
@@ -32,7 +32,7 @@ type node struct {
 	end     Ended    // of the one before
 }
 
-func (n *node) live(p *sim.Proc) {
+func (n *node) runNode(p *sim.Proc) {
 	name := n.options.Name
 	if name == "" {
 		name = p.ID().String()
@@ -43,7 +43,7 @@ func (n *node) live(p *sim.Proc) {
 		m.console = n.options.Console()
 	}
 	if n.starts[p.ID()] == 0 {
-		m.rest(n.options.Delay)
+		m.idleFor(n.options.Delay)
 	}
 	again := n.options.Again
 	if again == 0 {
@@ -55,21 +55,21 @@ func (n *node) live(p *sim.Proc) {
 		n.process = newProcess(m, n.options, n.program)
 		start := n.starts[p.ID()]
 		n.starts[p.ID()]++
-		n.end = n.process.run(start)
+		n.end = n.process.runProgram(start)
 		n.process = nil
 		p.Emit(n.end)
 		if again < 0 && !m.stopping || n.end.Exhausted != "" {
-			m.rest(sim.Forever)
+			m.idleFor(sim.Forever)
 		}
-		m.rest(max(again, 0)) // a program that was stopped waits for Start, not for a boot
+		m.idleFor(max(again, 0)) // a program that was stopped waits for Start, not for a boot
 		for m.stopping {
-			m.pass(never)
+			m.waitForEvent(never)
 		}
 	}
 }
 
-// given are the files that each machine has.
-func given(o *Options, name string, id sim.NodeID) map[string]string {
+// defaultFiles are the files that each machine has.
+func defaultFiles(o *Options, name string, id sim.NodeID) map[string]string {
 	var hosts strings.Builder
 	fmt.Fprintf(&hosts, "127.0.0.1 localhost\n%s %s\n", Address(id), name)
 	for _, other := range slices.Sorted(maps.Keys(o.Hosts)) {
@@ -101,5 +101,5 @@ func (n *node) Inspect() any {
 	if n.process == nil {
 		return State{Ended: n.end}
 	}
-	return State{Runs: true, Said: n.process.last, Listens: n.process.ports()}
+	return State{Runs: true, Said: n.process.last, Listens: n.process.listeningPorts()}
 }

@@ -31,31 +31,31 @@ var nodeCalls = []definition{
 	{"mmap", "ILIII", mapFile},
 	{"munmap", "I", unmapFile},
 	{"msync_start", "II", func(c call) error {
-		m := c.mapping(c.number(0))
+		m := c.findMapping(c.uint32Arg(0))
 		if m == nil {
 			return wasi.ENOMEM
 		}
-		c.put32(1, c.open(c.sync(m.file)))
+		c.put32(1, c.addDescriptor(c.beginSync(m.file)))
 		return nil
 	}},
 	{"flock", "II", func(c call) error {
-		f, err := c.file(0)
+		f, err := c.fileArg(0)
 		if err != nil {
 			return err
 		}
 		const withoutWaiting = 4
-		return f.file.Lock(files.Lock(c.number(1) &^ withoutWaiting))
+		return f.file.Lock(files.Lock(c.uint32Arg(1) &^ withoutWaiting))
 	}},
 	{"sync_start", "II", func(c call) error {
-		f, err := c.file(0)
+		f, err := c.fileArg(0)
 		if err != nil {
 			return err
 		}
-		c.put32(1, c.open(c.sync(f.file)))
+		c.put32(1, c.addDescriptor(c.beginSync(f.file)))
 		return nil
 	}},
 	{"sync_end", "I", func(c call) error {
-		d, err := c.descriptor(c.number(0))
+		d, err := c.descriptor(c.uint32Arg(0))
 		if err != nil {
 			return err
 		}
@@ -63,16 +63,16 @@ var nodeCalls = []definition{
 		if !syncs {
 			return wasi.EBADF
 		}
-		c.descriptors[c.number(0)] = nil
+		c.descriptors[c.uint32Arg(0)] = nil
 		return s.end()
 	}},
 	{"signal_open", "I", func(c call) error {
-		c.put32(0, c.open(signals{process: c.process}))
+		c.put32(0, c.addDescriptor(signals{process: c.process}))
 		return nil
 	}},
 	{"signal_watch", "II", func(c call) error {
 		c.looked = true
-		c.handled[c.number(0)] = c.number(1)
+		c.handled[c.uint32Arg(0)] = c.uint32Arg(1)
 		return nil
 	}},
 	{"hostname", "III", func(c call) error {
@@ -81,8 +81,8 @@ var nodeCalls = []definition{
 	}},
 }
 
-// sync begins an fsync.
-func (g *process) sync(f *files.File) *syncing {
+// beginSync begins an fsync.
+func (g *process) beginSync(f *files.File) *syncing {
 	g.issued++
 	s := &syncing{machine: g.machine, file: f, timer: sim.Timer{Name: "fsync", Key: g.issued}}
 	g.syncs[s.timer] = s

@@ -59,9 +59,9 @@ func (c call) poll(in, out, n, events uint32) error {
 		until = max(until, elapsed+shortest)
 	}
 	for {
-		ready := c.ready(subscribed, out)
+		ready := c.writeReadyEvents(subscribed, out)
 		if ready == 0 && until <= max(c.clock, c.Elapsed()) {
-			c.event(out, alarm, ofClock, 0)
+			c.writeEvent(out, alarm, ofClock, 0)
 			ready = 1
 		}
 		if ready > 0 {
@@ -70,13 +70,13 @@ func (c call) poll(in, out, n, events uint32) error {
 		}
 		c.readings, c.calls, c.breaths, c.printed = 0, 0, 0, 0
 		c.maybeWriteBack()
-		c.pass(until)
+		c.waitForEvent(until)
 		c.maybeDie()
 	}
 }
 
-// ready writes an event for each descriptor that is, and returns how many are.
-func (c call) ready(subscribed []byte, out uint32) (count uint32) {
+// writeReadyEvents writes an event for each descriptor that is, and returns how many are.
+func (c call) writeReadyEvents(subscribed []byte, out uint32) (count uint32) {
 	for ; len(subscribed) > 0; subscribed = subscribed[subscriptionSize:] {
 		s := subscription(subscribed)
 		if s.kind() == ofClock {
@@ -85,9 +85,9 @@ func (c call) ready(subscribed []byte, out uint32) (count uint32) {
 		d, err := c.descriptor(s.descriptor())
 		switch {
 		case err != nil:
-			c.event(out+count*eventSize, s.userdata(), s.kind(), wasi.EBADF)
+			c.writeEvent(out+count*eventSize, s.userdata(), s.kind(), wasi.EBADF)
 		case s.kind() == ofRead && d.readable() || s.kind() == ofWrite && d.writable():
-			c.event(out+count*eventSize, s.userdata(), s.kind(), 0)
+			c.writeEvent(out+count*eventSize, s.userdata(), s.kind(), 0)
 		default:
 			continue
 		}
@@ -96,7 +96,7 @@ func (c call) ready(subscribed []byte, out uint32) (count uint32) {
 	return count
 }
 
-func (c call) event(at uint32, userdata uint64, kind byte, err wasi.Errno) {
+func (c call) writeEvent(at uint32, userdata uint64, kind byte, err wasi.Errno) {
 	e, ok := c.memory.read(at, eventSize)
 	if !ok {
 		return

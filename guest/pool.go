@@ -42,8 +42,8 @@ func (p *pool) put(in *instance) {
 	p.free = append(p.free, in)
 }
 
-// share returns how much of a snapshot's memory all processes can have in common, where so much of it is as in the program's file.
-func (p *pool) share(memory []byte, same int) int {
+// shareSnapshot returns how much of a snapshot's memory all processes can have in common, where so much of it is as in the program's file.
+func (p *pool) shareSnapshot(memory []byte, same int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.shared == nil {

@@ -54,20 +54,20 @@ func newProcess(m *machine, o *Options, p *Program) *process {
 	if o.Console != nil {
 		g.descriptors[0], g.descriptors[1] = &typed{process: g}, output{process: g, spoken: true}
 	}
-	m.tree.Written, m.tree.Settle = g.written, g.settle
+	m.tree.Written, m.tree.Settle = g.updateMappings, g.flushMappings
 	m.signals = nil // they were for the program before, which may have ended of them
 	return g
 }
 
-// run runs the program from its start, of which this is the number, to its end.
-func (g *process) run(start int) Ended {
+// runProgram runs the program from its start, of which this is the number, to its end.
+func (g *process) runProgram(start int) Ended {
 	defer g.close()
 	if s := g.program.snapshot(g.options, g.name, start); s == nil {
-		if err := g.initialise(); err != nil {
-			return g.end(err)
+		if err := g.runUpToMain(); err != nil {
+			return g.describeExit(err)
 		}
-	} else if err := g.resume(s); err != nil {
-		return g.end(err)
+	} else if err := g.restoreSnapshot(s); err != nil {
+		return g.describeExit(err)
 	}
 	if t, ok := g.descriptors[0].(*typed); ok {
 		g.console.Start(g.Env, t)
@@ -75,15 +75,15 @@ func (g *process) run(start int) Ended {
 	_, err := g.instance.module.ExportedFunction(entryPoint).Call(g.context)
 	g.maybeEnd()
 	if len(g.line) > 0 {
-		g.print([]byte{'\n'})
+		g.writeOutput([]byte{'\n'})
 	}
-	return g.end(err)
+	return g.describeExit(err)
 }
 
 // close frees what the program has, as a kernel does.
 func (g *process) close() {
 	if !g.Over() {
-		g.settle(nil)
+		g.flushMappings(nil)
 	}
 	for _, d := range g.descriptors {
 		if d != nil {
@@ -96,8 +96,8 @@ func (g *process) close() {
 	}
 }
 
-// end says what the end of a program was.
-func (g *process) end(err error) Ended {
+// describeExit says what the end of a program was.
+func (g *process) describeExit(err error) Ended {
 	var exit *sys.ExitError
 	var used *exhausted
 	var by *killed
@@ -107,13 +107,13 @@ func (g *process) end(err error) Ended {
 	case errors.As(err, &used):
 		why := used.Error()
 		if callers, computes := strings.CutPrefix(why, endless); computes {
-			why = endless + running(err) + callers
+			why = endless + findFailingCaller(err) + callers
 		}
 		return Ended{Code: 137, Why: why, Exhausted: used.what}
 	case errors.As(err, &by):
 		return Ended{Code: 128 + by.signal, Why: by.Error()}
 	case g.starved:
-		return Ended{Code: 2, Why: fmt.Sprintf("it asked for more than %d MiB of memory", g.most()>>20), Exhausted: "memory"}
+		return Ended{Code: 2, Why: fmt.Sprintf("it asked for more than %d MiB of memory", g.memoryLimit()>>20), Exhausted: "memory"}
 	case errors.As(err, &exit):
 		return Ended{Code: int(exit.ExitCode()), Why: g.why}
 	}
@@ -125,7 +125,7 @@ func firstLine(text string) string {
 	return line
 }
 
-func (g *process) most() int64 { return min(cmp.Or(g.options.Memory, MostMemory), MostMemory) }
+func (g *process) memoryLimit() int64 { return min(cmp.Or(g.options.Memory, MostMemory), MostMemory) }
 
 // exhausted ends a program that uses something up.
 type exhausted struct{ what, text string }
@@ -160,20 +160,20 @@ func (g *process) now() time.Duration {
 	return g.clock
 }
 
-// print takes what the program writes to its output, and tells of it line by line.
-func (g *process) print(text []byte) { g.lines(&g.line, text, g.say) }
+// writeOutput takes what the program writes to its output, and tells of it line by line.
+func (g *process) writeOutput(text []byte) { g.splitLines(&g.line, text, g.emitLine) }
 
-// speak does the same for the console.
-func (g *process) speak(text []byte) {
+// writeConsole does the same for the console.
+func (g *process) writeConsole(text []byte) {
 	if g.console == nil { // it is before main
 		g.looked = true
 		return
 	}
-	g.lines(&g.spoken, text, func(line string) { g.console.Print(g.Env, line) })
+	g.splitLines(&g.spoken, text, func(line string) { g.console.Print(g.Env, line) })
 }
 
-// lines adds text to a line, and tells of each that is finished.
-func (g *process) lines(begun *[]byte, text []byte, tell func(line string)) {
+// splitLines adds text to a line, and tells of each that is finished.
+func (g *process) splitLines(begun *[]byte, text []byte, tell func(line string)) {
 	if g.printed += len(text); g.printed > mostPrinted {
 		panic(&exhausted{"output", fmt.Sprintf("it printed more than %d MiB without a pause", mostPrinted>>20)})
 	}
@@ -189,7 +189,7 @@ func (g *process) lines(begun *[]byte, text []byte, tell func(line string)) {
 	}
 }
 
-func (g *process) say(line string) {
+func (g *process) emitLine(line string) {
 	if g.why == "" && (strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")) {
 		g.why = line
 	}
@@ -200,8 +200,8 @@ func (g *process) say(line string) {
 	}
 }
 
-// open gives a descriptor the lowest free number.
-func (g *process) open(d descriptor) uint32 {
+// addDescriptor gives a descriptor the lowest free number.
+func (g *process) addDescriptor(d descriptor) uint32 {
 	g.looked = true
 	for i, o := range g.descriptors {
 		if o == nil {
@@ -220,8 +220,8 @@ func (g *process) descriptor(number uint32) (descriptor, error) {
 	return g.descriptors[number], nil
 }
 
-// ports are those at which the program listens.
-func (g *process) ports() (list []uint16) {
+// listeningPorts are those at which the program listens.
+func (g *process) listeningPorts() (list []uint16) {
 	for _, d := range g.descriptors {
 		if l, listens := d.(listener); listens && l.Families()[0] != tcp.Unix {
 			list = append(list, l.Port())

@@ -37,7 +37,7 @@ func Open(file, cache string) (*Program, error) {
 	}
 	image, err := newImage(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no program for guests: %w; seedbed build makes one", file, err)
+		return nil, fmt.Errorf("%s is not a guest program: %w; create one with seedbed build", file, err)
 	}
 	var p *Program
 	if cache == "" {
@@ -59,7 +59,7 @@ func compileImage(image *image, compiled wazero.CompilationCache) (_ *Program, e
 	}
 	ctx := context.Background()
 	p := &Program{image: image, runtime: wazero.NewRuntimeWithConfig(ctx, config)}
-	if err := errors.Join(provide(ctx, p.runtime, "wasi_snapshot_preview1", wasiCalls), provide(ctx, p.runtime, "seedbed", nodeCalls)); err != nil {
+	if err := errors.Join(registerHostModule(ctx, p.runtime, "wasi_snapshot_preview1", wasiCalls), registerHostModule(ctx, p.runtime, "seedbed", nodeCalls)); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	p.module, err = p.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), image.code)

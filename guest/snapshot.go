@@ -64,15 +64,15 @@ func (p *Program) snapshot(o *Options, name string, start int) *snapshot {
 		p.snapshots.made[key] = s
 	}
 	p.snapshots.mu.Unlock()
-	s.once.Do(func() { s.err = p.freeze(s, o, name, key) })
+	s.once.Do(func() { s.err = p.takeSnapshot(s, o, name, key) })
 	if s.err != nil {
 		return nil
 	}
 	return s
 }
 
-// freeze runs the program up to main, on a machine that has nothing but what the snapshot's key tells.
-func (p *Program) freeze(s *snapshot, o *Options, name, key string) (err error) {
+// takeSnapshot runs the program up to main, on a machine that has nothing but what the snapshot's key tells.
+func (p *Program) takeSnapshot(s *snapshot, o *Options, name, key string) (err error) {
 	seed := uint64(14695981039346656037)
 	for _, b := range []byte(key) {
 		seed = sim.Mix(seed ^ uint64(b))
@@ -90,7 +90,7 @@ func (p *Program) freeze(s *snapshot, o *Options, name, key string) (err error) 
 		return sim.Spawn(func(proc *sim.Proc) {
 			g := newProcess(newMachine(proc, &own, name), &own, p)
 			defer g.close()
-			if err = g.initialise(); err != nil {
+			if err = g.runUpToMain(); err != nil {
 				return
 			}
 			if g.looked {
@@ -99,8 +99,8 @@ func (p *Program) freeze(s *snapshot, o *Options, name, key string) (err error) 
 			}
 			s.asserts = len(g.descriptors) - firstFree
 			content := g.memory
-			s.shared = p.pool.share(content, p.image.unchanged(content))
-			s.size, s.memory, s.globals = len(content), nonzero(content, s.shared), g.instance.values()
+			s.shared = p.pool.shareSnapshot(content, p.image.unchangedBytes(content))
+			s.size, s.memory, s.globals = len(content), copyNonzeroRanges(content, s.shared), g.instance.readGlobals()
 		})
 	})
 	w.RunUntil(clock.Time(time.Second))
@@ -110,9 +110,9 @@ func (p *Program) freeze(s *snapshot, o *Options, name, key string) (err error) 
 	return err
 }
 
-// initialise loads the program, and runs it up to main.
-func (g *process) initialise() error {
-	if err := g.load(nil); err != nil {
+// runUpToMain loads the program, and runs it up to main.
+func (g *process) runUpToMain() error {
+	if err := g.loadInstance(nil); err != nil {
 		return err
 	}
 	for _, part := range g.program.image.data {
@@ -122,16 +122,16 @@ func (g *process) initialise() error {
 	return err
 }
 
-// resume loads the program as a snapshot has it.
-func (g *process) resume(s *snapshot) error {
-	if err := g.load(s); err != nil {
+// restoreSnapshot loads the program as a snapshot has it.
+func (g *process) restoreSnapshot(s *snapshot) error {
+	if err := g.loadInstance(s); err != nil {
 		return err
 	}
 	for range s.asserts {
 		g.descriptors = append(g.descriptors, newAsserting(g))
 	}
 	for _, line := range s.printed {
-		g.say(line)
+		g.emitLine(line)
 	}
 	for _, line := range s.said {
 		g.options.Assert(g.Env, line)

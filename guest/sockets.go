@@ -10,41 +10,41 @@ import (
 )
 
 func listen(c call) error {
-	if err := c.has(c.number(0)); err != nil {
+	if err := c.checkLocalAddress(c.uint32Arg(0)); err != nil {
 		return err
 	}
 	families := []tcp.Family{tcp.Four, tcp.Six}
-	switch port := c.number(1); {
+	switch port := c.uint32Arg(1); {
 	case port&onlyFour != 0:
 		families = families[:1]
 	case port&isSix != 0:
 		families = families[1:]
 	}
-	l, err := c.streams.ListenBy(uint16(c.number(1)), families...)
+	l, err := c.streams.ListenBy(uint16(c.uint32Arg(1)), families...)
 	if err != nil {
 		return err
 	}
-	c.put32(2, c.open(listener{Listener: l}))
+	c.put32(2, c.addDescriptor(listener{Listener: l}))
 	c.put32(3, uint32(l.Port()))
 	return nil
 }
 
 func dial(c call) error {
-	to, err := c.Find(c.number(0))
+	to, err := c.Find(c.uint32Arg(0))
 	if err != nil {
 		return err
 	}
 	family := tcp.Four
-	if c.number(1)&isSix != 0 {
+	if c.uint32Arg(1)&isSix != 0 {
 		family = tcp.Six
 	}
-	c.put32(2, c.open(connection{c.streams.DialBy(family, to, uint16(c.number(1)))}))
+	c.put32(2, c.addDescriptor(connection{c.streams.DialBy(family, to, uint16(c.uint32Arg(1)))}))
 	return nil
 }
 
 // addresses are those of both ends.
 func addresses(c call) error {
-	d, err := c.descriptor(c.number(0))
+	d, err := c.descriptor(c.uint32Arg(0))
 	if err != nil {
 		return err
 	}
@@ -71,30 +71,30 @@ func (c call) putAddress(i int, k uint32, a udp.Addr) {
 	if a.Six {
 		port |= isSix
 	}
-	c.memory.write32(c.number(i)+8*k, a.Host)
-	c.memory.write32(c.number(i)+8*k+4, port)
+	c.memory.write32(c.uint32Arg(i)+8*k, a.Host)
+	c.memory.write32(c.uint32Arg(i)+8*k+4, port)
 }
 
-// address is the one that argument i and the next are.
-func (c call) address(i int) udp.Addr {
-	return udp.Addr{Host: c.number(i), Port: uint16(c.number(i + 1)), Six: c.number(i+1)&isSix != 0}
+// addressArg is the one that argument i and the next are.
+func (c call) addressArg(i int) udp.Addr {
+	return udp.Addr{Host: c.uint32Arg(i), Port: uint16(c.uint32Arg(i + 1)), Six: c.uint32Arg(i+1)&isSix != 0}
 }
 
 func openDatagrams(c call) error {
-	if err := c.has(c.number(0)); err != nil {
+	if err := c.checkLocalAddress(c.uint32Arg(0)); err != nil {
 		return err
 	}
-	s, err := c.packets.Open(c.address(0), c.number(1)&(onlyFour|isSix) == 0)
+	s, err := c.packets.Open(c.addressArg(0), c.uint32Arg(1)&(onlyFour|isSix) == 0)
 	if err != nil {
 		return err
 	}
-	c.put32(2, c.open(datagrams{s, c.process}))
+	c.put32(2, c.addDescriptor(datagrams{s, c.process}))
 	c.put32(3, uint32(s.Local().Port))
 	return nil
 }
 
 func (c call) socket(i int) (datagrams, error) {
-	d, err := c.descriptor(c.number(i))
+	d, err := c.descriptor(c.uint32Arg(i))
 	if err != nil {
 		return datagrams{}, err
 	}
@@ -108,7 +108,7 @@ func (c call) socket(i int) (datagrams, error) {
 func connectDatagrams(c call) error {
 	s, err := c.socket(0)
 	if err == nil {
-		s.Connect(c.address(1))
+		s.Connect(c.addressArg(1))
 	}
 	return err
 }
@@ -118,7 +118,7 @@ func sendDatagram(c call) error {
 	if err != nil {
 		return err
 	}
-	return s.Send(c.address(3), c.bytes(1))
+	return s.Send(c.addressArg(3), c.bytes(1))
 }
 
 // receiveDatagram says who has sent the datagram, and then how much of it was read.
@@ -132,7 +132,7 @@ func receiveDatagram(c call) error {
 		return err
 	}
 	c.putAddress(3, 0, from)
-	c.memory.write32(c.number(3)+8, uint32(n))
+	c.memory.write32(c.uint32Arg(3)+8, uint32(n))
 	return nil
 }
 
@@ -145,7 +145,7 @@ func (g *process) noteContact(peer sim.NodeID) {
 // A Unix socket is a file, and a listener that only this machine can find. Once the program has ended, the file leads nowhere.
 
 func listenUnix(c call) error {
-	path, err := c.path(0, 1)
+	path, err := c.pathArg(0, 1)
 	if err != nil {
 		return err
 	}
@@ -161,12 +161,12 @@ func listenUnix(c call) error {
 		return err
 	}
 	c.sockets[file.Inode] = l
-	c.put32(3, c.open(listener{Listener: l}))
+	c.put32(3, c.addDescriptor(listener{Listener: l}))
 	return nil
 }
 
 func dialUnix(c call) error {
-	path, err := c.path(0, 1)
+	path, err := c.pathArg(0, 1)
 	if err != nil {
 		return err
 	}
@@ -178,6 +178,6 @@ func dialUnix(c call) error {
 	if l == nil || l.IsClosed() {
 		return wasi.ECONNREFUSED
 	}
-	c.put32(3, c.open(connection{c.streams.DialBy(tcp.Unix, c.ID(), l.Port())}))
+	c.put32(3, c.addDescriptor(connection{c.streams.DialBy(tcp.Unix, c.ID(), l.Port())}))
 	return nil
 }

@@ -16,9 +16,9 @@ const (
 	mostFrames     = 12
 )
 
-// where says which functions the program is in, the latest first.
-func (g *process) where() string {
-	functions := g.program.image.functions()
+// describeStack says which functions the program is in, the latest first.
+func (g *process) describeStack() string {
+	functions := g.program.image.functionNames()
 	from := uint32(g.instance.globals[stackGlobal].Get())
 	stack, _ := g.memory.read(from, min(mostStackBytes, uint32(len(g.memory))-from))
 	var frames []string
@@ -44,8 +44,8 @@ func (g *process) where() string {
 	return strings.Join(frames, " ← ")
 }
 
-// running is the function that made a call which ended the program, with an arrow behind it: it is not on the stack.
-func running(err error) string {
+// findFailingCaller is the function that made a call which ended the program, with an arrow behind it: it is not on the stack.
+func findFailingCaller(err error) string {
 	const call = 2 // after a title, and the call itself
 	_, trace, _ := strings.Cut(err.Error(), "wasm stack trace:")
 	if lines := strings.Split(trace, "\n"); len(lines) > call {
@@ -56,8 +56,8 @@ func running(err error) string {
 	return ""
 }
 
-// functions are the names of the program's functions, in order, without those that it imports.
-func (i *image) functions() (names []string) {
+// functionNames are the names of the program's functions, in order, without those that it imports.
+func (i *image) functionNames() (names []string) {
 	const ofFunctions = 1
 	defer func() { _ = recover() }() // names that are cut are no reason to fail
 	r := wasm.Read(i.names)

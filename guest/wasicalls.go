@@ -13,15 +13,15 @@ import (
 
 // wasiCalls are those that Go's standard library makes on wasip1.
 var wasiCalls = []definition{
-	{"args_sizes_get", "II", func(c call) error { return c.sizes(c.options.Args) }},
-	{"args_get", "II", func(c call) error { return c.texts(c.options.Args) }},
-	{"environ_sizes_get", "II", func(c call) error { return c.sizes(c.options.Env) }},
-	{"environ_get", "II", func(c call) error { return c.texts(c.options.Env) }},
+	{"args_sizes_get", "II", func(c call) error { return c.writeStringSizes(c.options.Args) }},
+	{"args_get", "II", func(c call) error { return c.writeStrings(c.options.Args) }},
+	{"environ_sizes_get", "II", func(c call) error { return c.writeStringSizes(c.options.Env) }},
+	{"environ_get", "II", func(c call) error { return c.writeStrings(c.options.Env) }},
 	{"clock_time_get", "ILI", clockTime},
 	{"random_get", "II", random},
 	{"sched_yield", "", func(call) error { return nil }},
-	{"poll_oneoff", "IIII", func(c call) error { return c.poll(c.number(0), c.number(1), c.number(2), c.number(3)) }},
-	{exit, "I", func(c call) error { panic(sys.NewExitError(c.number(0))) }},
+	{"poll_oneoff", "IIII", func(c call) error { return c.poll(c.uint32Arg(0), c.uint32Arg(1), c.uint32Arg(2), c.uint32Arg(3)) }},
+	{exit, "I", func(c call) error { panic(sys.NewExitError(c.uint32Arg(0))) }},
 
 	{"fd_read", "IIII", func(c call) error { return c.transfer(descriptor.read) }},
 	{"fd_write", "IIII", func(c call) error { return c.maybeSync(c.transfer(descriptor.write)) }},
@@ -33,21 +33,21 @@ var wasiCalls = []definition{
 	{"fd_fdstat_set_flags", "II", setFlags},
 	{"fd_fdstat_set_rights", "ILL", func(call) error { return nil }},
 	{"fd_filestat_get", "II", func(c call) error {
-		f, err := c.file(0)
+		f, err := c.fileArg(0)
 		if err == nil {
 			c.putInfo(1, f.file.Info())
 		}
 		return err
 	}},
 	{"fd_filestat_set_size", "IL", func(c call) error {
-		f, err := c.file(0)
+		f, err := c.fileArg(0)
 		if err != nil {
 			return err
 		}
-		return f.file.Truncate(c.long(1))
+		return f.file.Truncate(c.int64Arg(1))
 	}},
 	{"fd_filestat_set_times", "ILLI", func(c call) error {
-		f, err := c.file(0)
+		f, err := c.fileArg(0)
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ var wasiCalls = []definition{
 		if err != nil {
 			return err
 		}
-		return c.setModified(path, 2, c.number(3))
+		return c.setModified(path, 2, c.uint32Arg(3))
 	}},
 	{"fd_sync", "I", syncNow},
 	{"fd_datasync", "I", syncNow},
@@ -63,17 +63,17 @@ var wasiCalls = []definition{
 	{"fd_allocate", "ILL", func(call) error { return wasi.ENOTSUP }},
 	{"fd_readdir", "IIILI", readFolder},
 	{"fd_prestat_get", "II", func(c call) error {
-		if c.number(0) != rootNumber {
+		if c.uint32Arg(0) != rootNumber {
 			return wasi.EBADF
 		}
 		c.put64(1, 1<<32) // a folder, whose name has one byte
 		return nil
 	}},
-	{"fd_prestat_dir_name", "III", func(c call) error { c.memory.write(c.number(1), []byte("/")); return nil }},
+	{"fd_prestat_dir_name", "III", func(c call) error { c.memory.write(c.uint32Arg(1), []byte("/")); return nil }},
 
 	{"path_open", "IIIIILLII", openPath},
 	{"path_filestat_get", "IIIII", func(c call) error {
-		path, err := c.path(0, 2)
+		path, err := c.pathArg(0, 2)
 		if err != nil {
 			return err
 		}
@@ -84,21 +84,21 @@ var wasiCalls = []definition{
 		return err
 	}},
 	{"path_filestat_set_times", "IIIILLI", func(c call) error {
-		path, err := c.path(0, 2)
+		path, err := c.pathArg(0, 2)
 		if err != nil {
 			return err
 		}
-		return c.setModified(path, 5, c.number(6))
+		return c.setModified(path, 5, c.uint32Arg(6))
 	}},
-	{"path_create_directory", "III", func(c call) error { return c.at((*files.Tree).Mkdir) }},
-	{"path_remove_directory", "III", func(c call) error { return c.at((*files.Tree).Rmdir) }},
-	{"path_unlink_file", "III", func(c call) error { return c.at((*files.Tree).Unlink) }},
+	{"path_create_directory", "III", func(c call) error { return c.withPath((*files.Tree).Mkdir) }},
+	{"path_remove_directory", "III", func(c call) error { return c.withPath((*files.Tree).Rmdir) }},
+	{"path_unlink_file", "III", func(c call) error { return c.withPath((*files.Tree).Unlink) }},
 	{"path_rename", "IIIIII", func(c call) error {
-		from, err := c.path(0, 1)
+		from, err := c.pathArg(0, 1)
 		if err != nil {
 			return err
 		}
-		to, err := c.path(3, 4)
+		to, err := c.pathArg(3, 4)
 		if err != nil {
 			return err
 		}
@@ -118,8 +118,8 @@ const (
 	firstFree  = 4
 )
 
-// sizes and texts give a program its arguments or variables: how many there are and how long, and then the texts.
-func (c call) sizes(list []string) error {
+// writeStringSizes and texts give a program its arguments or variables: how many there are and how long, and then the texts.
+func (c call) writeStringSizes(list []string) error {
 	length := 0
 	for _, text := range list {
 		length += len(text) + 1
@@ -129,10 +129,10 @@ func (c call) sizes(list []string) error {
 	return nil
 }
 
-func (c call) texts(list []string) error {
-	at := c.number(1)
+func (c call) writeStrings(list []string) error {
+	at := c.uint32Arg(1)
 	for i, text := range list {
-		c.memory.write32(c.number(0)+4*uint32(i), at)
+		c.memory.write32(c.uint32Arg(0)+4*uint32(i), at)
 		c.memory.write(at, append([]byte(text), 0))
 		at += uint32(len(text)) + 1
 	}
@@ -145,7 +145,7 @@ var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
 func clockTime(c call) error {
 	const realtime = 0
 	t := int64(c.now())
-	if c.number(0) == realtime {
+	if c.uint32Arg(0) == realtime {
 		t += int64(c.Now()) - int64(c.Elapsed()) + epoch
 	}
 	c.put64(2, uint64(t))
@@ -166,22 +166,22 @@ func random(c call) error {
 }
 
 func (c call) transfer(do func(d descriptor, b []byte) (int, error)) error {
-	d, err := c.descriptor(c.number(0))
+	d, err := c.descriptor(c.uint32Arg(0))
 	if err != nil {
 		return err
 	}
-	n, err := c.each(1, func(b []byte) (int, error) { return do(d, b) })
+	n, err := c.forEachBuffer(1, func(b []byte) (int, error) { return do(d, b) })
 	c.put32(3, n)
 	return err
 }
 
 func (c call) transferAt(do func(f *files.File, b []byte, offset int64) (int, error)) error {
-	f, err := c.file(0)
+	f, err := c.fileArg(0)
 	if err != nil {
 		return err
 	}
-	offset := c.long(3)
-	n, err := c.each(1, func(b []byte) (int, error) {
+	offset := c.int64Arg(3)
+	n, err := c.forEachBuffer(1, func(b []byte) (int, error) {
 		n, err := do(f.file, b, offset)
 		offset += int64(n)
 		return n, err
@@ -190,9 +190,9 @@ func (c call) transferAt(do func(f *files.File, b []byte, offset int64) (int, er
 	return err
 }
 
-// file is the file or folder that argument i names.
-func (c call) file(i int) (*opened, error) {
-	d, err := c.descriptor(c.number(i))
+// fileArg is the file or folder that argument i names.
+func (c call) fileArg(i int) (*opened, error) {
+	d, err := c.descriptor(c.uint32Arg(i))
 	if err != nil {
 		return nil, err
 	}
@@ -204,12 +204,12 @@ func (c call) file(i int) (*opened, error) {
 }
 
 func seek(c call) error {
-	f, err := c.file(0)
+	f, err := c.fileArg(0)
 	if err != nil {
 		return err
 	}
-	position := c.long(1)
-	switch c.number(2) {
+	position := c.int64Arg(1)
+	switch c.uint32Arg(2) {
 	case 1:
 		position += f.position
 	case 2:
@@ -224,11 +224,11 @@ func seek(c call) error {
 }
 
 func closeDescriptor(c call) error {
-	d, err := c.descriptor(c.number(0))
+	d, err := c.descriptor(c.uint32Arg(0))
 	if err != nil {
 		return err
 	}
-	c.descriptors[c.number(0)] = nil
+	c.descriptors[c.uint32Arg(0)] = nil
 	d.close()
 	return nil
 }
@@ -236,23 +236,23 @@ func closeDescriptor(c call) error {
 const nonblocking = 4
 
 func descriptorState(c call) error {
-	d, err := c.descriptor(c.number(0))
+	d, err := c.descriptor(c.uint32Arg(0))
 	if err != nil {
 		return err
 	}
 	var state [24]byte
 	state[0] = d.kind()
-	if waits(d) {
+	if mayBlock(d) {
 		state[2] = nonblocking
 	}
 	binary.LittleEndian.PutUint64(state[8:], 1<<64-1) // all rights
 	binary.LittleEndian.PutUint64(state[16:], 1<<64-1)
-	c.memory.write(c.number(1), state[:])
+	c.memory.write(c.uint32Arg(1), state[:])
 	return nil
 }
 
-// waits reports whether reading may have to wait.
-func waits(d descriptor) bool {
+// mayBlock reports whether reading may have to wait.
+func mayBlock(d descriptor) bool {
 	switch d.(type) {
 	case input, output, asserting, *opened:
 		return false
@@ -262,26 +262,26 @@ func waits(d descriptor) bool {
 
 // setFlags refuses to make that wait which never does.
 func setFlags(c call) error {
-	_, err := c.descriptor(c.number(0))
+	_, err := c.descriptor(c.uint32Arg(0))
 	return err
 }
 
 // syncNow holds up the whole program. Package guest/build has programs use syncStart instead.
 func syncNow(c call) error {
-	f, err := c.file(0)
+	f, err := c.fileArg(0)
 	if err != nil {
 		return err
 	}
-	s := c.sync(f.file)
+	s := c.beginSync(f.file)
 	for !s.over {
-		c.pass(never)
+		c.waitForEvent(never)
 	}
 	return s.end()
 }
 
 // maybeSync ends a write, after which a file that was opened with O_SYNC is durable.
 func (c call) maybeSync(err error) error {
-	if f, _ := c.file(0); err != nil || f == nil || !f.syncs {
+	if f, _ := c.fileArg(0); err != nil || f == nil || !f.syncs {
 		return err
 	}
 	return syncNow(c)
@@ -289,11 +289,11 @@ func (c call) maybeSync(err error) error {
 
 func readFolder(c call) error {
 	const header = 24
-	f, err := c.file(0)
+	f, err := c.fileArg(0)
 	if err != nil {
 		return err
 	}
-	from := int(c.long(3))
+	from := int(c.int64Arg(3))
 	if from == 0 {
 		f.listing = c.tree.List(f.file)
 	}
@@ -331,7 +331,7 @@ func (c call) putInfo(i int, info files.Info) {
 	for at := 40; at < len(b); at += 8 { // when it was read, written and changed: the disk notes one time
 		binary.LittleEndian.PutUint64(b[at:], uint64(int64(info.Modified)+epoch))
 	}
-	c.memory.write(c.number(i), b[:])
+	c.memory.write(c.uint32Arg(i), b[:])
 }
 
 // setModified sets when a file was modified, as argument i and these flags say.
@@ -341,15 +341,15 @@ func (c call) setModified(path string, i int, flags uint32) error {
 	case flags&now != 0:
 		return c.tree.SetModified(path, c.Now())
 	case flags&given != 0:
-		return c.tree.SetModified(path, clock.Time(c.long(i)-epoch))
+		return c.tree.SetModified(path, clock.Time(c.int64Arg(i)-epoch))
 	}
 	return nil
 }
 
-// path is the one that argument i points to, in the folder that another argument names.
-func (c call) path(folder, i int) (string, error) {
+// pathArg is the one that argument i points to, in the folder that another argument names.
+func (c call) pathArg(folder, i int) (string, error) {
 	c.looked = true
-	f, err := c.file(folder)
+	f, err := c.fileArg(folder)
 	if err != nil {
 		return "", err
 	}
@@ -360,9 +360,9 @@ func (c call) path(folder, i int) (string, error) {
 	return path + "/" + string(c.bytes(i)), err
 }
 
-// at does something to what is at a path.
-func (c call) at(do func(t *files.Tree, path string) error) error {
-	path, err := c.path(0, 1)
+// withPath does something to what is at a path.
+func (c call) withPath(do func(t *files.Tree, path string) error) error {
+	path, err := c.pathArg(0, 1)
 	if err != nil {
 		return err
 	}
@@ -370,7 +370,7 @@ func (c call) at(do func(t *files.Tree, path string) error) error {
 }
 
 func openPath(c call) error {
-	if c.number(0) == rootNumber && string(c.bytes(2)) == AssertFile[1:] {
+	if c.uint32Arg(0) == rootNumber && string(c.bytes(2)) == AssertFile[1:] {
 		return c.openAsserting()
 	}
 	const appends, syncs, mayWrite = 1, 1<<1 | 1<<4, 1 << 6 // syncs: O_DSYNC and O_SYNC
@@ -379,11 +379,11 @@ func openPath(c call) error {
 		flags |= files.Write
 	}
 	for i, flag := range []files.Flags{files.Create, files.Directory, files.Exclusive, files.Truncate} { // in the order of WASI's bits
-		if c.number(4)&(1<<i) != 0 {
+		if c.uint32Arg(4)&(1<<i) != 0 {
 			flags |= flag
 		}
 	}
-	path, err := c.path(0, 2)
+	path, err := c.pathArg(0, 2)
 	if err != nil {
 		return err
 	}
@@ -391,12 +391,12 @@ func openPath(c call) error {
 	if err != nil {
 		return err
 	}
-	c.put32(8, c.open(&opened{file: f, appends: c.number(7)&appends != 0, syncs: c.number(7)&syncs != 0}))
+	c.put32(8, c.addDescriptor(&opened{file: f, appends: c.uint32Arg(7)&appends != 0, syncs: c.uint32Arg(7)&syncs != 0}))
 	return nil
 }
 
 func accept(c call) error {
-	d, err := c.descriptor(c.number(0))
+	d, err := c.descriptor(c.uint32Arg(0))
 	if err != nil {
 		return err
 	}
@@ -408,7 +408,7 @@ func accept(c call) error {
 	if conn == nil {
 		return wasi.EAGAIN
 	}
-	c.put32(2, c.open(connection{conn}))
+	c.put32(2, c.addDescriptor(connection{conn}))
 	return nil
 }
 
@@ -418,17 +418,17 @@ func shutdown(c call) error {
 	if err != nil {
 		return err
 	}
-	if c.number(1)&reading != 0 {
+	if c.uint32Arg(1)&reading != 0 {
 		s.CloseRead()
 	}
-	if c.number(1)&writing != 0 {
+	if c.uint32Arg(1)&writing != 0 {
 		s.CloseWrite()
 	}
 	return nil
 }
 
 func (c call) connection(i int) (connection, error) {
-	d, err := c.descriptor(c.number(i))
+	d, err := c.descriptor(c.uint32Arg(i))
 	if err != nil {
 		return connection{}, err
 	}

@@ -83,13 +83,17 @@ func TestTheSumIsThatOfOneSweep(t *testing.T) {
 	time.Sleep(500 * time.Millisecond)
 	server()
 	time.Sleep(1500 * time.Millisecond)
+	require.Eventually(t, func() bool { // on a busy machine, the coordinator may have nothing to resume from yet
+		status := start(t, dir, "campaign", "status", "--nats", "nats://"+address)
+		return status.Wait() == nil && !strings.HasPrefix(status.out.String(), "0 seeds")
+	}, 2*time.Minute, 200*time.Millisecond)
 	c.kill()
 	two.kill()
 	worker()
 
 	c = coordinator()
 	merged := c.end()
-	require.Contains(t, c.err.String(), "going on after ")
+	require.Contains(t, c.err.String(), "resuming after ")
 	whole := start(t, dir, append([]string{"sweep"}, sweep...)...).end()
 	require.Equal(t, times.ReplaceAllString(whole, " …$2"), times.ReplaceAllString(merged, " …$2"))
 }

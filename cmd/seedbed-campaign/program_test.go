@@ -44,7 +44,7 @@ func main() {
 		p := start(t, dir, "campaign", "app/seedbed.yaml", "--seeds", "1-2", "--workers", "1", ledger, "--notify", "cat >>told")
 		_ = p.Wait()
 		require.Equal(t, exitCode, p.ProcessState.ExitCode(), "%s\n%s", p.err.String(), p.out.String())
-		require.NotContains(t, p.err.String(), "going on after", "the results of another version are void")
+		require.NotContains(t, p.err.String(), "resuming after", "the results of another version are void")
 		told, _ := os.ReadFile(filepath.Join(dir, "told"))
 		for d := json.NewDecoder(strings.NewReader(string(told))); d.More(); {
 			notices = append(notices, campaign.Notice{})

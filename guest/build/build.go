@@ -39,7 +39,7 @@ type Program struct {
 // Build compiles a program. If it cannot be compiled, the error is a [ReleaseError], a list of [Obstacles], or what the go
 // command says.
 func Build(ctx context.Context, o Options) (*Program, error) {
-	p, err := prepare(ctx, o)
+	p, err := prepareBuild(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -80,8 +80,8 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 		command, mode = "test", []string{"-c", "-vet=off"}
 	}
 	output := []string{"-o", file, "-trimpath", "-buildmode=c-shared", "-ldflags=-w", p.path}
-	if _, err := p.run(ctx, command, slices.Concat(p.flags, mode, output)...); err != nil {
-		return p.explain(ctx, err)
+	if _, err := p.runGo(ctx, command, slices.Concat(p.flags, mode, output)...); err != nil {
+		return p.explainBuildError(ctx, err)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ type preparation struct {
 	path     string // of the package whose program, or whose tests, main is
 }
 
-func prepare(ctx context.Context, options Options) (_ *preparation, err error) {
+func prepareBuild(ctx context.Context, options Options) (_ *preparation, err error) {
 	start := time.Now()
 	if err := refuseFile(options); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func prepare(ctx context.Context, options Options) (_ *preparation, err error) {
 		if p.tags != "" {
 			p.flags = []string{"-tags=" + p.tags}
 		}
-		p.packages, err = t.list(ctx, pkg, p.listing())
+		p.packages, err = t.listDependencies(ctx, pkg, p.listFlags())
 		return err
 	}
 	if err := list(); err != nil {
@@ -126,7 +126,7 @@ func prepare(ctx context.Context, options Options) (_ *preparation, err error) {
 	if err := p.enableSDK(list); err != nil {
 		return nil, err
 	}
-	if err := p.choose(pkg); err != nil {
+	if err := p.chooseProgram(pkg); err != nil {
 		return nil, err
 	}
 	added := []string{"_library"}
@@ -140,7 +140,7 @@ func prepare(ctx context.Context, options Options) (_ *preparation, err error) {
 	if err := t.addToModules(ctx, o, p.packages); err != nil {
 		return nil, err
 	}
-	file, err := o.write()
+	file, err := o.writeJSON()
 	p.flags = append(p.flags, "-overlay="+file)
 	return p, err
 }
@@ -154,19 +154,19 @@ func refuseFile(o Options) error {
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || filepath.Ext(file) == ".go" {
 		return nil
 	}
-	return fmt.Errorf("%s is a file, and nodes run Go programs that are compiled for them: name a main package, such as ./cmd/server", o.Package)
+	return fmt.Errorf("%s is a file, but nodes run Go programs compiled from source: name a main package, such as ./cmd/server", o.Package)
 }
 
-// listing are flags for the list of packages.
-func (p *preparation) listing() []string {
+// listFlags are flags for the list of packages.
+func (p *preparation) listFlags() []string {
 	if p.tests {
 		return append(slices.Clip(p.flags), "-test")
 	}
 	return p.flags
 }
 
-// choose finds the program among the packages that were listed for pkg.
-func (p *preparation) choose(pkg string) error {
+// chooseProgram finds the program among the packages that were listed for pkg.
+func (p *preparation) chooseProgram(pkg string) error {
 	var named *listed
 	for _, l := range p.packages {
 		switch {
@@ -175,13 +175,13 @@ func (p *preparation) choose(pkg string) error {
 			p.main = l
 		case l.ForTest != "": // a package as its tests see it
 		case named != nil:
-			return fmt.Errorf("%s is more than one package: name the one whose program to build", pkg)
+			return fmt.Errorf("%s matches several packages: name one main package", pkg)
 		default:
 			named = l
 		}
 	}
 	if named == nil {
-		return fmt.Errorf("%s is no package", pkg)
+		return fmt.Errorf("%s is not a package", pkg)
 	}
 	p.path = named.ImportPath
 	switch {
@@ -192,7 +192,7 @@ func (p *preparation) choose(pkg string) error {
 	case p.tests:
 		return nil
 	case named.Name != "main":
-		return fmt.Errorf("%s is package %s, and no program: name a package main", named.ImportPath, named.Name)
+		return fmt.Errorf("%s is package %s, not a program: name a main package", named.ImportPath, named.Name)
 	}
 	p.main = named
 	return nil

@@ -148,7 +148,7 @@ func TestObstacles(t *testing.T) {
 	assert.Equal(t, `forks does not compile for wasip1: forks.go:6:14: undefined: syscall.Setpgid (and 1 more); imported by fails → between
 windows has no files for wasip1; imported by fails → between
 cgo needs cgo; imported by fails`, inspect("./fails"))
-	assert.Equal(t, `face needs cgo for what it does; imported by compiles
+	assert.Equal(t, `face does not work without cgo; imported by compiles
 starts starts other programs: List in starts.go; imported by compiles
 compiles loads plugins: load in main.go`, inspect("./compiles"))
 	assert.Empty(t, inspect("./clean"), "what is imported but not used is no obstacle")
@@ -164,12 +164,12 @@ func TestBadInput(t *testing.T) {
 		options build.Options
 		want    string
 	}{
-		{build.Options{Dir: "/nowhere"}, "/nowhere is no folder"},
-		{build.Options{Dir: "/"}, `/ is in no module: run "go mod init" there`},
+		{build.Options{Dir: "/nowhere"}, "/nowhere is not a directory"},
+		{build.Options{Dir: "/"}, `/ is not in a Go module: run "go mod init" there`},
 		{build.Options{Dir: dir}, "no Go files in " + dir},
-		{build.Options{Dir: dir, Package: "./go.mod"}, "./go.mod is a file, and nodes run Go programs that are compiled for them"},
-		{build.Options{Dir: dir, Package: "./unused"}, "example.com/obstacles/unused is package unused, and no program: name a package main"},
-		{build.Options{Dir: dir, Package: "./..."}, "./... is more than one package: name the one whose program to build"},
+		{build.Options{Dir: dir, Package: "./go.mod"}, "./go.mod is a file, but nodes run Go programs compiled from source"},
+		{build.Options{Dir: dir, Package: "./unused"}, "example.com/obstacles/unused is package unused, not a program: name a main package"},
+		{build.Options{Dir: dir, Package: "./..."}, "./... matches several packages: name one main package"},
 		{build.Options{Dir: dir, Package: "example.com/obstacles/gone"}, "no required module provides package example.com/obstacles/gone; to add it: go get example.com/obstacles/gone"},
 	} {
 		_, err := build.Build(t.Context(), c.options)
@@ -185,7 +185,7 @@ func TestBadInput(t *testing.T) {
 func TestAnUnknownRelease(t *testing.T) {
 	for _, c := range []struct{ file, text, changed, missing string }{
 		{"net/fd_fake.go", ") accept() (", ") accept(flags int) (", "func (*netFD).accept() (*netFD, error) in net/fd_fake.go"},
-		{"syscall/fs_wasip1.go", "joinPath(", "joined(", "what ours needs of package syscall: seedbed_environment.go:"},
+		{"syscall/fs_wasip1.go", "joinPath(", "joined(", "the declarations that seedbed needs in package syscall: seedbed_environment.go:"},
 	} {
 		t.Run(c.file, func(t *testing.T) {
 			t.Setenv("GOROOT", changedRelease(t, c.file, c.text, c.changed))

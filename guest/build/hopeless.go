@@ -36,7 +36,7 @@ func (p *preparation) findHopeless(file string) (Obstacles, error) {
 			continue
 		}
 		if isFaceOfC(l) {
-			found = append(found, p.obstacle(l, "needs cgo for what it does"))
+			found = append(found, p.newObstacle(l, "does not work without cgo"))
 			continue
 		}
 		why := ""
@@ -52,7 +52,7 @@ func (p *preparation) findHopeless(file string) (Obstacles, error) {
 			}
 		}
 		if why != "" {
-			found = append(found, p.obstacle(l, why))
+			found = append(found, p.newObstacle(l, why))
 		}
 	}
 	return found, nil

@@ -52,7 +52,7 @@ func (t *toolchain) addToLibrary(o *overlay, folders []string) error {
 			if err := readAsides(asides, name, source); err != nil {
 				return err
 			}
-			return o.put(t.releaseFile(strings.TrimPrefix(name, folder+"/")), source)
+			return o.putFile(t.releaseFile(strings.TrimPrefix(name, folder+"/")), source)
 		})
 		if err != nil {
 			return err
@@ -70,7 +70,7 @@ func (t *toolchain) addToLibrary(o *overlay, folders []string) error {
 		if missing != "" {
 			return &ReleaseError{Release: t.release, Missing: missing}
 		}
-		if err := o.put(t.releaseFile(file), changed); err != nil {
+		if err := o.putFile(t.releaseFile(file), changed); err != nil {
 			return err
 		}
 	}
@@ -85,7 +85,7 @@ func (t *toolchain) inlineAtomics(o *overlay) error {
 	if err != nil {
 		return &ReleaseError{Release: t.release, Missing: "file " + file}
 	}
-	return o.put(t.releaseFile(file), outOfLine.ReplaceAll(source, []byte("$1")))
+	return o.putFile(t.releaseFile(file), outOfLine.ReplaceAll(source, []byte("$1")))
 }
 
 var outOfLine = regexp.MustCompile(`//go:noinline\n(func \w+\(\w+ \*u?int)`)
@@ -136,7 +136,7 @@ func setAside(file string, source []byte, asides []aside) (changed []byte, missi
 		for _, d := range tree.Decls {
 			if f, ok := d.(*ast.FuncDecl); ok && nameOf(f) == a.name && signatureOf(f) == a.signature {
 				found = true
-				unlink(f)
+				removeLinkname(f)
 				f.Name.Name = "stock" + strings.ToUpper(f.Name.Name[:1]) + f.Name.Name[1:]
 			}
 		}
@@ -149,8 +149,8 @@ func setAside(file string, source []byte, asides []aside) (changed []byte, missi
 	return out.Bytes(), "", err
 }
 
-// unlink takes the name away under which other packages call a function: ours may have it.
-func unlink(f *ast.FuncDecl) {
+// removeLinkname takes the name away under which other packages call a function: ours may have it.
+func removeLinkname(f *ast.FuncDecl) {
 	if f.Doc == nil {
 		return
 	}

@@ -41,14 +41,14 @@ func (t *toolchain) addToModules(ctx context.Context, o *overlay, packages []*li
 			if !known[l.Module.Path] {
 				known[l.Module.Path] = true
 				edit = append(edit, "-replace="+l.Module.Path+"=./"+root)
-				if err := o.show(l.Module, folder); err != nil {
+				if err := o.redirectModule(l.Module, folder); err != nil {
 					return err
 				}
 			}
 			to = filepath.Join(folder, strings.TrimPrefix(l.Dir, l.Module.Dir))
 		}
 		for name, text := range files {
-			if err := o.put(filepath.Join(to, name), text); err != nil {
+			if err := o.putFile(filepath.Join(to, name), text); err != nil {
 				return err
 			}
 		}
@@ -60,11 +60,11 @@ func (t *toolchain) addToModules(ctx context.Context, o *overlay, packages []*li
 	if t.gowork != "" {
 		command = "work"
 	}
-	text, err := t.run(ctx, command, append(edit, t.manifest())...)
+	text, err := t.runGo(ctx, command, append(edit, t.manifest())...)
 	if err != nil {
 		return err
 	}
-	return o.put(t.manifest(), text)
+	return o.putFile(t.manifest(), text)
 }
 
 // additionsFor has the files that this release of a package lacks, by their names. If it has one of that name for wasip1, it lacks nothing,
@@ -97,9 +97,9 @@ func additionsFor(l *listed) (map[string][]byte, error) {
 	return lacking, nil
 }
 
-// show has the go command find the files of a module in another folder.
-func (o *overlay) show(m *module, folder string) error {
-	if err := o.put(filepath.Join(folder, "go.mod"), fmt.Appendf(nil, "module %s\n", m.Path)); err != nil { // for those that have none
+// redirectModule has the go command find the files of a module in another folder.
+func (o *overlay) redirectModule(m *module, folder string) error {
+	if err := o.putFile(filepath.Join(folder, "go.mod"), fmt.Appendf(nil, "module %s\n", m.Path)); err != nil { // for those that have none
 		return err
 	}
 	return filepath.WalkDir(m.Dir, func(file string, d fs.DirEntry, err error) error {

@@ -42,7 +42,7 @@ func (o Obstacles) Error() string {
 // Inspect builds a program, and says what of it cannot run on a node: what does not compile, or else what fails once the program
 // gets there, such as starting another program. Packages that are imported but never used for that are no obstacle.
 func Inspect(ctx context.Context, o Options) (Obstacles, error) {
-	p, err := prepare(ctx, o)
+	p, err := prepareBuild(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -58,12 +58,12 @@ func Inspect(ctx context.Context, o Options) (Obstacles, error) {
 	return p.findHopeless(program.File)
 }
 
-// explain finds out why the go command could not build a program.
-func (p *preparation) explain(ctx context.Context, failed error) error {
+// explainBuildError finds out why the go command could not build a program.
+func (p *preparation) explainBuildError(ctx context.Context, failed error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	packages, err := p.list(ctx, p.path, append(p.listing(), "-export"))
+	packages, err := p.listDependencies(ctx, p.path, append(p.listFlags(), "-export"))
 	if err != nil {
 		return failed
 	}
@@ -75,13 +75,13 @@ func (p *preparation) explain(ctx context.Context, failed error) error {
 		mistakes, compiled := strings.CutPrefix(l.Error.Err, "# "+l.ImportPath+"\n")
 		switch {
 		case compiled && l.Standard:
-			return &ReleaseError{Release: p.release, Missing: "what ours needs of package " + l.ImportPath + ": " + firstOf(mistakes)}
+			return &ReleaseError{Release: p.release, Missing: "the declarations that seedbed needs in package " + l.ImportPath + ": " + firstOf(mistakes)}
 		case compiled && strings.Contains(mistakes, "undefined: ") && len(onServer(l).CgoFiles) > 0: // what its tests use is in those
-			found = append(found, p.obstacle(l, "needs cgo"))
+			found = append(found, p.newObstacle(l, "needs cgo"))
 		case compiled:
-			found = append(found, p.obstacle(l, "does not compile for wasip1: "+firstOf(mistakes)))
+			found = append(found, p.newObstacle(l, "does not compile for wasip1: "+firstOf(mistakes)))
 		case strings.HasPrefix(l.Error.Err, "build constraints exclude all Go files"):
-			found = append(found, p.obstacle(l, whyEmpty(l)))
+			found = append(found, p.newObstacle(l, whyEmpty(l)))
 		}
 	}
 	if len(found) == 0 {
@@ -118,7 +118,7 @@ func onServer(l *listed) *build.Package {
 	return p
 }
 
-func (p *preparation) obstacle(l *listed, why string) Obstacle {
+func (p *preparation) newObstacle(l *listed, why string) Obstacle {
 	o := Obstacle{Package: l.path(), Why: why, Chain: p.chainTo(l.ImportPath)}
 	if l.Module != nil && l.Module.Version != "" {
 		o.Module = l.Module.Path + "@" + l.Module.Version

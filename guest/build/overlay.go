@@ -13,16 +13,16 @@ type overlay struct {
 	replace map[string]string // a file that is looked for, and where its text is
 }
 
-// put has the go command find a text. Texts lie under the hash of their content: builds at the same time do not disturb one another,
+// putFile has the go command find a text. Texts lie under the hash of their content: builds at the same time do not disturb one another,
 // and the go command sees that nothing has changed.
-func (o *overlay) put(file string, text []byte) error {
+func (o *overlay) putFile(file string, text []byte) error {
 	at, err := o.cache.put(cache.Overlays, filepath.Base(file), text)
 	o.replace[file] = at
 	return err
 }
 
-// write returns a file for -overlay.
-func (o *overlay) write() (string, error) {
+// writeJSON returns a file for -overlay.
+func (o *overlay) writeJSON() (string, error) {
 	list, err := json.MarshalIndent(map[string]any{"Replace": o.replace}, "", "\t")
 	if err != nil {
 		return "", err

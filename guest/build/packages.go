@@ -25,7 +25,7 @@ func Packages(ctx context.Context, o Options, patterns []string) ([]Package, err
 	if o.Tags != "" {
 		flags = []string{"-tags=" + o.Tags}
 	}
-	matched, err := t.match(ctx, patterns, flags)
+	matched, err := t.matchPackages(ctx, patterns, flags)
 	if err != nil {
 		return nil, err
 	}

@@ -36,13 +36,13 @@ type toolchain struct {
 func findToolchain(ctx context.Context, o Options) (_ *toolchain, err error) {
 	t := &toolchain{dir: cmp.Or(o.Dir, "."), stderr: o.Stderr}
 	if info, err := os.Stat(t.dir); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("%s is no folder", t.dir)
+		return nil, fmt.Errorf("%s is not a directory", t.dir)
 	}
 	if t.cache, err = openCache(); err != nil {
 		return nil, err
 	}
 	defer t.cache.releaseOnError(&err)
-	out, err := t.run(ctx, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOMOD", "GOWORK", "GOFLAGS")
+	out, err := t.runGo(ctx, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOMOD", "GOWORK", "GOFLAGS")
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func findToolchain(ctx context.Context, o Options) (_ *toolchain, err error) {
 	}
 	if t.gomod == "" || t.gomod == os.DevNull {
 		if t.gowork == "" {
-			return nil, fmt.Errorf("%s is in no module: run \"go mod init\" there", t.dir)
+			return nil, fmt.Errorf("%s is not in a Go module: run \"go mod init\" there", t.dir)
 		}
 		t.gomod = ""
 	}
@@ -102,8 +102,8 @@ func (t *toolchain) manifest() string {
 	return t.gomod
 }
 
-// run runs the go command. Its error has what the command says, and no more.
-func (t *toolchain) run(ctx context.Context, command string, args ...string) ([]byte, error) {
+// runGo runs the go command. Its error has what the command says, and no more.
+func (t *toolchain) runGo(ctx context.Context, command string, args ...string) ([]byte, error) {
 	program := "go"
 	if t.goroot != "" {
 		program = filepath.Join(t.goroot, "bin", "go")
@@ -146,7 +146,7 @@ func firstMessage(said string) string {
 		}
 	}
 	if more > 0 {
-		message += fmt.Sprintf(" (and %d lines more)", more)
+		message += fmt.Sprintf(" (and %d more lines)", more)
 	}
 	return message
 }
@@ -185,15 +185,15 @@ func (l *listed) path() string {
 	return path
 }
 
-// list returns a package and all that it depends on, dependencies first.
-func (t *toolchain) list(ctx context.Context, pkg string, flags []string) ([]*listed, error) {
-	return t.match(ctx, []string{pkg}, append(flags, "-deps"))
+// listDependencies returns a package and all that it depends on, dependencies first.
+func (t *toolchain) listDependencies(ctx context.Context, pkg string, flags []string) ([]*listed, error) {
+	return t.matchPackages(ctx, []string{pkg}, append(flags, "-deps"))
 }
 
-// match returns the packages that patterns match.
-func (t *toolchain) match(ctx context.Context, patterns, flags []string) ([]*listed, error) {
+// matchPackages returns the packages that patterns match.
+func (t *toolchain) matchPackages(ctx context.Context, patterns, flags []string) ([]*listed, error) {
 	fields := "ImportPath,Name,Dir,Standard,DepOnly,ForTest,Module,Error,Imports,GoFiles,TestGoFiles,XTestGoFiles"
-	out, err := t.run(ctx, "list", slices.Concat(flags, []string{"-e", "-json=" + fields, "--"}, patterns)...)
+	out, err := t.runGo(ctx, "list", slices.Concat(flags, []string{"-e", "-json=" + fields, "--"}, patterns)...)
 	if err != nil {
 		return nil, err
 	}

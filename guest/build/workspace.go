@@ -15,7 +15,7 @@ import (
 // copyWorkspace has the go command use a copy of go.work that means the same. It writes a go.work.sum beside the file that it uses,
 // and nothing may change in the program's own folders.
 func (t *toolchain) copyWorkspace(ctx context.Context) error {
-	out, err := t.run(ctx, "work", "edit", "-json", t.gowork)
+	out, err := t.runGo(ctx, "work", "edit", "-json", t.gowork)
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (t *toolchain) copyWorkspace(ctx context.Context) error {
 			edit = append(edit, "-replace="+old+"="+filepath.Join(from, r.New.Path))
 		}
 	}
-	text, err := t.run(ctx, "work", append(edit, t.gowork)...)
+	text, err := t.runGo(ctx, "work", append(edit, t.gowork)...)
 	if err != nil {
 		return err
 	}

@@ -61,11 +61,11 @@ func (t *Tree) Open(path string, flags Flags) (*File, error) {
 func (t *Tree) openNode(path string, flags Flags) (*node, error) {
 	switch {
 	case flags&Create == 0:
-		return t.find(path)
+		return t.findNode(path)
 	case flags&Directory != 0:
 		return nil, wasi.EINVAL
 	}
-	p, err := t.place(path)
+	p, err := t.resolveParent(path)
 	switch {
 	case err != nil:
 		return nil, err

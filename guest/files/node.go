@@ -52,8 +52,8 @@ func (n *node) add(child *node) {
 	child.gone = false
 }
 
-// leave takes n out of its folder.
-func (n *node) leave() {
+// detachFromParent takes n out of its folder.
+func (n *node) detachFromParent() {
 	i, _ := n.parent.search(n.name)
 	n.parent.children = slices.Delete(n.parent.children, i, i+1)
 	n.gone = true
@@ -97,12 +97,12 @@ func (n *node) isBelow(top *node) bool {
 
 func (n *node) hasGiven() bool { return n.given || slices.ContainsFunc(n.children, (*node).hasGiven) }
 
-// moves appends what has to be renamed on the disk when n goes from one name to another.
-func (n *node) moves(to []sim.Move, old, now string) []sim.Move {
+// appendRenames appends what has to be renamed on the disk when n goes from one name to another.
+func (n *node) appendRenames(to []sim.Move, old, now string) []sim.Move {
 	to = append(to, sim.Move{From: old, To: now})
 	for _, c := range n.children {
 		name := c.name + c.mark()
-		to = c.moves(to, old+name, now+name)
+		to = c.appendRenames(to, old+name, now+name)
 	}
 	return to
 }
@@ -115,8 +115,8 @@ type place struct {
 	slash  bool  // the path ends in "/": only a folder will do
 }
 
-// find returns what is at path.
-func (t *Tree) find(path string) (*node, error) {
+// findNode returns what is at path.
+func (t *Tree) findNode(path string) (*node, error) {
 	at := t.root
 	slash := strings.HasSuffix(path, "/")
 	for path != "" {
@@ -146,19 +146,19 @@ func (t *Tree) find(path string) (*node, error) {
 	return at, nil
 }
 
-// place returns where path leads, so that something can be made, removed or replaced there.
-func (t *Tree) place(path string) (place, error) {
+// resolveParent returns where path leads, so that something can be made, removed or replaced there.
+func (t *Tree) resolveParent(path string) (place, error) {
 	trimmed := strings.TrimRight(path, "/")
 	i := strings.LastIndexByte(trimmed, '/') + 1
 	p := place{name: trimmed[i:], slash: len(trimmed) < len(path)}
 	switch {
 	case p.name == "" || p.name == "." || p.name == "..":
-		n, err := t.find(path)
+		n, err := t.findNode(path)
 		return place{node: n, slash: true}, err
 	case strings.IndexByte(p.name, 0) >= 0:
 		return p, wasi.EINVAL
 	}
-	folder, err := t.find(trimmed[:i])
+	folder, err := t.findNode(trimmed[:i])
 	switch {
 	case err != nil:
 		return p, err

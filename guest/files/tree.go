@@ -46,23 +46,23 @@ type Tree struct {
 func New(disk sim.Disk, given map[string]string) *Tree {
 	system, ok := disk.(sim.FileSystem)
 	if !ok {
-		panic(fmt.Sprintf("files: a %T is no sim.FileSystem", disk))
+		panic(fmt.Sprintf("files: a %T is not a sim.FileSystem", disk))
 	}
 	t := &Tree{disk: system}
 	t.root = t.node(nil, "", true)
 	t.root.given = true
-	t.give("tmp", true, "")
+	t.addHostFile("tmp", true, "")
 	for _, path := range slices.Sorted(maps.Keys(given)) {
-		t.give(path, false, given[path])
+		t.addHostFile(path, false, given[path])
 	}
 	for _, name := range disk.List("") {
-		t.adopt(name)
+		t.addDiskFile(name)
 	}
 	return t
 }
 
-// give adds a file or folder of the host, with the folders above it.
-func (t *Tree) give(path string, folder bool, text string) {
+// addHostFile adds a file or folder of the host, with the folders above it.
+func (t *Tree) addHostFile(path string, folder bool, text string) {
 	at := t.root
 	parts := strings.Split(strings.Trim(path, "/"), "/")
 	for i, name := range parts {
@@ -77,8 +77,8 @@ func (t *Tree) give(path string, folder bool, text string) {
 	at.text = text
 }
 
-// adopt adds what the disk has under a name. What lies where the host gives something else stays hidden.
-func (t *Tree) adopt(name string) {
+// addDiskFile adds what the disk has under a name. What lies where the host gives something else stays hidden.
+func (t *Tree) addDiskFile(name string) {
 	path, socket := strings.CutSuffix(name, socketMark)
 	path, folder := strings.CutSuffix(path, "/")
 	at := t.root
@@ -117,7 +117,7 @@ func (t *Tree) SetClock(now func() clock.Time) { t.now, t.booted = now, now() }
 
 // SetModified sets the time that Stat tells.
 func (t *Tree) SetModified(path string, at clock.Time) error {
-	n, err := t.find(path)
+	n, err := t.findNode(path)
 	switch {
 	case err != nil:
 		return err
@@ -130,7 +130,7 @@ func (t *Tree) SetModified(path string, at clock.Time) error {
 
 // Stat describes what is at path.
 func (t *Tree) Stat(path string) (Info, error) {
-	n, err := t.find(path)
+	n, err := t.findNode(path)
 	if err != nil {
 		return Info{}, err
 	}
@@ -163,7 +163,7 @@ func (t *Tree) touch(n *node) {
 
 // Mkdir makes a folder.
 func (t *Tree) Mkdir(path string) error {
-	p, err := t.place(path)
+	p, err := t.resolveParent(path)
 	switch {
 	case err != nil:
 		return err
@@ -176,7 +176,7 @@ func (t *Tree) Mkdir(path string) error {
 
 // MakeSocket makes the file of a Unix socket. It is there until somebody removes it, also after a crash.
 func (t *Tree) MakeSocket(path string) (Info, error) {
-	p, err := t.place(path)
+	p, err := t.resolveParent(path)
 	switch {
 	case err != nil:
 		return Info{}, err
@@ -193,7 +193,7 @@ func (t *Tree) MakeSocket(path string) (Info, error) {
 
 // Rmdir removes an empty folder.
 func (t *Tree) Rmdir(path string) error {
-	p, err := t.place(path)
+	p, err := t.resolveParent(path)
 	switch n := p.node; {
 	case err != nil:
 		return err
@@ -211,7 +211,7 @@ func (t *Tree) Rmdir(path string) error {
 
 // Unlink removes a file. Whoever has it open can go on using it.
 func (t *Tree) Unlink(path string) error {
-	p, err := t.place(path)
+	p, err := t.resolveParent(path)
 	switch n := p.node; {
 	case err != nil:
 		return err
@@ -227,11 +227,11 @@ func (t *Tree) Unlink(path string) error {
 
 // Rename moves a file, or a folder with all that is below it. It replaces a file by a file, and an empty folder by a folder.
 func (t *Tree) Rename(from, to string) error {
-	source, err := t.place(from)
+	source, err := t.resolveParent(from)
 	if err != nil {
 		return err
 	}
-	target, err := t.place(to)
+	target, err := t.resolveParent(to)
 	if err != nil {
 		return err
 	}
@@ -257,14 +257,14 @@ func (t *Tree) Rename(from, to string) error {
 		return wasi.EROFS
 	}
 	name := target.folder.pathTo(target.name) + n.mark()
-	if err := t.disk.Change(n.moves(nil, n.diskName(), name)...); err != nil {
+	if err := t.disk.Change(n.appendRenames(nil, n.diskName(), name)...); err != nil {
 		return errno(err)
 	}
 	if old != nil {
-		old.leave()
+		old.detachFromParent()
 	}
 	t.touch(n.parent)
-	n.leave()
+	n.detachFromParent()
 	n.name, n.parent = target.name, target.folder
 	n.parent.add(n)
 	t.touch(n.parent)
@@ -295,7 +295,7 @@ func (t *Tree) remove(n *node) error {
 		return errno(err)
 	}
 	t.touch(n.parent)
-	n.leave()
+	n.detachFromParent()
 	return nil
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// share is what Availability names: of all operations, how many must succeed.
-func (t Test) share() (*big.Rat, error) {
+// requiredAvailability is what Availability names: of all operations, how many must succeed.
+func (t Test) requiredAvailability() (*big.Rat, error) {
 	all := big.NewRat(1, 1)
 	switch t.Availability {
 	case "":
@@ -19,14 +19,14 @@ func (t Test) share() (*big.Rat, error) {
 	}
 	share, ok := new(big.Rat).SetString(t.Availability)
 	if !ok || share.Sign() < 0 || share.Cmp(all) > 0 {
-		return nil, fmt.Errorf("availability is %q: write total, or a number from 0 to 1", t.Availability)
+		return nil, fmt.Errorf("availability is %q, but must be total or a number from 0 to 1", t.Availability)
 	}
 	return share, nil
 }
 
 // judgeAvailability counts the operations that have succeeded. As in Maelstrom, an error is no success, whatever it says.
 func (t Test) judgeAvailability(ops []*sim.Op) checkers.Result {
-	least, _ := t.share() // Check has looked
+	least, _ := t.requiredAvailability() // Check has looked
 	var failed []*sim.Op
 	for _, op := range ops {
 		if reply, _ := op.Output.(Reply); op.Outcome != sim.OK || reply.Code != 0 {
@@ -39,7 +39,7 @@ func (t Test) judgeAvailability(ops []*sim.Op) checkers.Result {
 	first := failed[0]
 	return checkers.Result{
 		Verdict: checkers.Invalid, Anomaly: "unavailable", Ops: failed, Shown: failed[:1],
-		Detail: fmt.Sprintf("only %d of %d operations succeeded; the first that did not is %v of %v, begun in step %d",
+		Detail: fmt.Sprintf("only %d of %d operations succeeded; the first that did not is %v by %v, invoked at step %d",
 			len(ops)-len(failed), len(ops), first.Input, first.Client, first.Call),
 	}
 }

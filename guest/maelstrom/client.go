@@ -78,15 +78,15 @@ func (c *Cluster) addClients() {
 			client.p = p
 			client.awaitSetup()
 			for _, op := range c.run.Due(p, ops) {
-				client.do(op, false)
+				client.runOperation(op, false)
 			}
-			client.finish()
+			client.runFinalOperations()
 		})
 	})
 }
 
-// finish waits until the faults are over, runs the probes, and does the last operations, each until it succeeds.
-func (c *client) finish() {
+// runFinalOperations waits until the faults are over, runs the probes, and does the last operations, each until it succeeds.
+func (c *client) runFinalOperations() {
 	w := c.cluster.workload
 	c.p.Sleep(c.cluster.run.Plan.Duration - c.p.Elapsed())
 	c.runProbes()
@@ -98,7 +98,7 @@ func (c *client) finish() {
 			if op.Value != "" {
 				op.Value = c.newValue()
 			}
-			if c.do(op, true) {
+			if c.runOperation(op, true) {
 				break
 			}
 			c.p.Sleep(pause)
@@ -107,8 +107,8 @@ func (c *client) finish() {
 	c.served = true
 }
 
-// do does one operation, and reports whether it succeeded.
-func (c *client) do(op nemesis.Op, final bool) bool {
+// runOperation does one operation, and reports whether it succeeded.
+func (c *client) runOperation(op nemesis.Op, final bool) bool {
 	w := c.cluster.workload
 	if w.name == "kafka" {
 		return c.useLogs(op)
@@ -117,19 +117,19 @@ func (c *client) do(op nemesis.Op, final bool) bool {
 	a := k.ask(op)
 	call := Call{F: op.Kind, Value: string(encode(a.value)), Final: final}
 	if k.Key {
-		call.Key = string(encode(number(op.Key)))
+		call.Key = string(encode(parseNumber(op.Key)))
 	}
-	_, ok := c.call(call, k, a.fields)
-	if ok && op.Kind == "txn" && writes(op.Arg) {
+	_, ok := c.recordCall(call, k, a.fields)
+	if ok && op.Kind == "txn" && hasWrites(op.Arg) {
 		c.cluster.succeeded[writingTxn] = true
 	}
 	return ok
 }
 
-// call does one operation of the history.
-func (c *client) call(call Call, k *kind, fields map[string]any) (answer string, ok bool) {
+// recordCall does one operation of the history.
+func (c *client) recordCall(call Call, k *kind, fields map[string]any) (answer string, ok bool) {
 	o := c.p.Op(call)
-	body, h := c.request(call.F, fields)
+	body, h := c.sendRequest(call.F, fields)
 	if !call.Final {
 		c.cluster.lastReturn = time.Duration(c.cluster.run.World.Now())
 	}
@@ -138,14 +138,14 @@ func (c *client) call(call Call, k *kind, fields map[string]any) (answer string,
 		o.Info()
 	case h.Type == call.F+"_ok":
 		if wrong := k.checkAnswer(body); wrong != "" {
-			c.mistaken(call.F, wrong, body)
+			c.reportBadReply(call.F, wrong, body)
 		}
 		value := body[k.answer]
 		c.cluster.succeeded[call.F] = true
 		o.OK(Reply{Value: string(value)})
 		return string(value), true
 	case h.Type != "error":
-		c.mistaken(call.F, fmt.Sprintf("of type %q, and not %s_ok", h.Type, call.F), body)
+		c.reportBadReply(call.F, fmt.Sprintf("of type %q, and not %s_ok", h.Type, call.F), body)
 		o.Info()
 	case k.finds && (h.Code == noSuchKey || h.Code == anotherValue):
 		o.OK(Reply{Code: h.Code})
@@ -158,14 +158,14 @@ func (c *client) call(call Call, k *kind, fields map[string]any) (answer string,
 	return "", false
 }
 
-func (c *client) mistaken(asked, how string, body object) {
+func (c *client) reportBadReply(asked, how string, body object) {
 	c.p.Emit(Mistake{fmt.Sprintf("%s answers %s with a message %s: %s", c.node, asked, how, excerpt(string(encode(body))))})
 }
 
-// request sends one, and returns the answer; nil if none came in time.
-func (c *client) request(kind string, fields map[string]any) (object, header) {
+// sendRequest sends one, and returns the answer; nil if none came in time.
+func (c *client) sendRequest(kind string, fields map[string]any) (object, header) {
 	c.asked++
-	c.p.Send(c.cluster.ids[c.node], &Message{From: c.name, To: c.node, Body: request(kind, c.asked, fields)})
+	c.p.Send(c.cluster.ids[c.node], &Message{From: c.name, To: c.node, Body: encodeRequest(kind, c.asked, fields)})
 	told := "nothing"
 	defer func() { c.told = told }()
 	for until := c.p.Elapsed() + patience; c.p.Elapsed() < until; {
@@ -179,7 +179,7 @@ func (c *client) request(kind string, fields map[string]any) (object, header) {
 		switch {
 		case json.Unmarshal([]byte(m.Body), &h) != nil || json.Unmarshal([]byte(m.Body), &body) != nil:
 		case h.InReplyTo == nil:
-			told = excerpt(m.Body) + ", which is no answer without in_reply_to"
+			told = excerpt(m.Body) + ", which lacks in_reply_to"
 		case *h.InReplyTo == c.asked: // else it answers what the client has given up
 			told = excerpt(m.Body)
 			return body, h
@@ -188,7 +188,7 @@ func (c *client) request(kind string, fields map[string]any) (object, header) {
 	return nil, header{}
 }
 
-func (c *Cluster) served() (progress uint64, done bool) {
+func (c *Cluster) countServed() (progress uint64, done bool) {
 	for _, one := range c.clients {
 		if one.served {
 			progress++
@@ -197,8 +197,8 @@ func (c *Cluster) served() (progress uint64, done bool) {
 	return progress + uint64(len(c.succeeded)), progress == uint64(len(c.clients))
 }
 
-// waiting says who is not served, and why.
-func (c *Cluster) waiting() string {
+// describeWait says who is not served, and why.
+func (c *Cluster) describeWait() string {
 	for _, one := range c.consoles {
 		if one != nil && !one.ready() {
 			kind := c.greetings()[one.greeted]
@@ -209,10 +209,10 @@ func (c *Cluster) waiting() string {
 	for _, one := range c.clients {
 		switch {
 		case one.goal != "":
-			return fmt.Sprintf("no %s has succeeded on any node, even without faults: %s told %s %s",
+			return fmt.Sprintf("no %s has succeeded on any node, even without faults: the last reply from %s to %s was %s",
 				one.goal, one.node, one.name, one.told)
 		case !one.served:
-			return fmt.Sprintf("%s asks in vain: %s told it %s", one.name, one.node, one.told)
+			return fmt.Sprintf("%s is not served: the last reply from %s was %s", one.name, one.node, one.told)
 		}
 	}
 	return ""

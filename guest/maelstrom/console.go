@@ -47,9 +47,9 @@ func (c *Cluster) greetings() []string {
 func (c *Cluster) greeting(node string, i int) *Message {
 	fields := map[string]any{"node_id": node, "node_ids": c.nodes}
 	if i > 0 {
-		fields = map[string]any{"topology": grid(c.nodes)}
+		fields = map[string]any{"topology": gridTopology(c.nodes)}
 	}
-	return &Message{From: greeter, To: node, Body: request(c.greetings()[i], int64(i+1), fields), greeting: true}
+	return &Message{From: greeter, To: node, Body: encodeRequest(c.greetings()[i], int64(i+1), fields), greeting: true}
 }
 
 // Start implements guest.Console.
@@ -98,7 +98,7 @@ func (c *console) Receive(_ sim.Env, msg sim.Message) {
 
 // Print implements guest.Console.
 func (c *console) Print(env sim.Env, text string) {
-	m, h, err := c.read(text)
+	m, h, err := c.parseMessage(text)
 	if err == nil && m.To == greeter {
 		err = c.takeAnswer(env, m, h)
 	}
@@ -112,12 +112,12 @@ func (c *console) Print(env sim.Env, text string) {
 	case c.name:
 		c.Receive(env, m)
 	default:
-		env.Send(c.cluster.route(m), m)
+		env.Send(c.cluster.routeMessage(m), m)
 	}
 }
 
-// read makes a message of a line. The error is the rest of a sentence about the node.
-func (c *console) read(text string) (*Message, header, error) {
+// parseMessage makes a message of a line. The error is the rest of a sentence about the node.
+func (c *console) parseMessage(text string) (*Message, header, error) {
 	var l line
 	var fields object
 	var h header
@@ -177,8 +177,8 @@ func (c *console) takeAnswer(env sim.Env, m *Message, h header) error {
 	return nil
 }
 
-// grid lays nodes out in rows, and gives each its neighbours: Maelstrom's usual topology.
-func grid(nodes []string) map[string][]string {
+// gridTopology lays nodes out in rows, and gives each its neighbours: Maelstrom's usual topology.
+func gridTopology(nodes []string) map[string][]string {
 	width := int(math.Ceil(math.Sqrt(float64(len(nodes)))))
 	all := map[string][]string{}
 	for i, name := range nodes {

@@ -25,7 +25,7 @@ func (t Test) Judge(r *harness.Run) {
 		r.Checks.Add("nodes are available", t.judgeAvailability(r.World.History()))
 	}
 	if !w.eventual {
-		r.Checks.Add(w.name+" keeps its promise", t.judge(r.World.History()))
+		r.Checks.Add(w.name+" keeps its promise", t.checkHistory(r.World.History()))
 		return
 	}
 	// A node that lacks something for ever is hidden if others have it. So each is judged by what its own clients have read.
@@ -34,7 +34,7 @@ func (t Test) Judge(r *harness.Run) {
 		ops := slices.DeleteFunc(slices.Clone(r.World.History()), func(op *sim.Op) bool {
 			return op.Input.(Call).F == "read" && (int(op.Client)-r.Plan.Nodes-1)%r.Plan.Nodes != node
 		})
-		results = append(results, t.judge(ops))
+		results = append(results, t.checkHistory(ops))
 	}
 	r.Checks.Add(w.name+" keeps its promise", checkers.Join(results...))
 }
@@ -42,24 +42,24 @@ func (t Test) Judge(r *harness.Run) {
 // atLine is where package histories tells of a line.
 var atLine = regexp.MustCompile(`^line \d+: (in the field "value": )?`)
 
-func (t Test) judge(ops []*sim.Op) checkers.Result {
+func (t Test) checkHistory(ops []*sim.Op) checkers.Result {
 	model, err := histories.FindModel(t.Workload)
 	if err != nil {
 		panic("maelstrom: " + err.Error())
 	}
-	level, _ := t.level() // Check has looked
-	file := bytes.NewReader(history(ops, t.workload().eventual))
+	level, _ := t.isolationLevel() // Check has looked
+	file := bytes.NewReader(encodeHistory(ops, t.workload().eventual))
 	_, result, err := histories.Check(file, model, histories.Options{Format: histories.JSON, Level: level})
 	if err != nil { // an answer is not of the form that it should have
 		why := atLine.ReplaceAllString(cmp.Or(errors.Unwrap(err), err).Error(), "") // the wrapper is about the format of files
 		return checkers.Result{Verdict: checkers.Invalid, Anomaly: "malformed answer", Detail: why}
 	}
-	result.Ops, result.Shown = own(ops, result.Ops), own(ops, result.Shown)
+	result.Ops, result.Shown = findRunOperations(ops, result.Ops), findRunOperations(ops, result.Shown)
 	return result
 }
 
-// own are the run's operations for those of the history.
-func own(ops, read []*sim.Op) []*sim.Op {
+// findRunOperations are the run's operations for those of the history.
+func findRunOperations(ops, read []*sim.Op) []*sim.Op {
 	var all []*sim.Op
 	for _, r := range read {
 		if i, ok := slices.BinarySearchFunc(ops, r.Call, func(op *sim.Op, step uint64) int { return cmp.Compare(op.Call, step) }); ok {
@@ -82,9 +82,9 @@ type entry struct {
 	Error     int             `json:"error,omitempty"`
 }
 
-// history is that of these operations, in order of steps. Final operations are marked as such only if the nodes had time to
+// encodeHistory is that of these operations, in order of steps. Final operations are marked as such only if the nodes had time to
 // converge before them.
-func history(ops []*sim.Op, converged bool) []byte {
+func encodeHistory(ops []*sim.Op, converged bool) []byte {
 	var entries []entry
 	for _, op := range ops {
 		call := op.Input.(Call)

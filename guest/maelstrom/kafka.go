@@ -13,7 +13,7 @@ import (
 var kafka = &workload{
 	name: "kafka", clients: 2, last: []nemesis.Op{{Kind: "send", Key: "1", Value: "v0"}, {Kind: "read all"}},
 	probes: []probe{
-		retrying(nemesis.Op{Kind: "send", Key: "1"}),
+		retryProbe(nemesis.Op{Kind: "send", Key: "1"}),
 		{fullPoll, readAll},
 		{"commit_offsets", readAll}, // a poll commits the records that it returns
 		{"list_committed_offsets", func(c *client) { c.useLogs(nemesis.Op{Kind: "assign", Key: "1"}) }},
@@ -33,13 +33,13 @@ func (c *client) useLogs(op nemesis.Op) bool {
 	send, poll, assign := &kinds[0], &kinds[1], &kinds[2]
 	switch op.Kind {
 	case "send":
-		_, ok := c.call(Call{F: "send", Value: string(encode([]any{op.Key, number(op.Value)}))}, send,
-			map[string]any{"key": op.Key, "msg": number(op.Value)})
+		_, ok := c.recordCall(Call{F: "send", Value: string(encode([]any{op.Key, parseNumber(op.Value)}))}, send,
+			map[string]any{"key": op.Key, "msg": parseNumber(op.Value)})
 		return ok
 	case "assign": // to this log and the next one, from what is committed
 		n := slices.Index(keys, op.Key) + 1
 		logs := []string{op.Key, keys[n%len(keys)]}
-		answer, ok := c.call(Call{F: "list_committed_offsets", Value: string(encode(logs))}, assign, map[string]any{"keys": logs})
+		answer, ok := c.recordCall(Call{F: "list_committed_offsets", Value: string(encode(logs))}, assign, map[string]any{"keys": logs})
 		if !ok {
 			return false
 		}
@@ -73,7 +73,7 @@ func (c *client) useLogs(op nemesis.Op) bool {
 
 // poll reads on in all logs of the client, and commits how far it has come. It returns how many records came.
 func (c *client) poll(k *kind) (came int, ok bool) {
-	answer, ok := c.call(Call{F: "poll", Value: string(encode(c.offsets))}, k, map[string]any{"offsets": maps.Clone(c.offsets)})
+	answer, ok := c.recordCall(Call{F: "poll", Value: string(encode(c.offsets))}, k, map[string]any{"offsets": maps.Clone(c.offsets)})
 	if !ok {
 		return 0, false
 	}
@@ -93,7 +93,7 @@ func (c *client) poll(k *kind) (came int, ok bool) {
 	}
 	if len(read) > 0 {
 		c.cluster.succeeded[fullPoll] = true
-		c.call(Call{F: "commit_offsets", Value: string(encode(read))}, &acknowledged, map[string]any{"offsets": read})
+		c.recordCall(Call{F: "commit_offsets", Value: string(encode(read))}, &acknowledged, map[string]any{"offsets": read})
 	}
 	return came, true
 }

@@ -37,16 +37,16 @@ func (t Test) Check() error {
 		for _, w := range workloads {
 			names = append(names, w.name)
 		}
-		return fmt.Errorf("there is no workload %q: there are %s", t.Workload, strings.Join(names, ", "))
+		return fmt.Errorf("unknown workload %q; the choices are: %s", t.Workload, strings.Join(names, ", "))
 	}
-	if _, err := t.level(); err != nil {
+	if _, err := t.isolationLevel(); err != nil {
 		return err
 	}
-	if _, err := t.share(); err != nil {
+	if _, err := t.requiredAvailability(); err != nil {
 		return err
 	}
 	if t.Consistency != "" && !strings.HasPrefix(w.name, "txn-") {
-		return fmt.Errorf("consistency is for transactions, and %s has none", w.name)
+		return fmt.Errorf("consistency applies only to transactions, and %s has none", w.name)
 	}
 	return nil
 }
@@ -59,8 +59,8 @@ func (t Test) workload() *workload {
 	return workloads[i]
 }
 
-// level is what Consistency names.
-func (t Test) level() (checkers.Level, error) {
+// isolationLevel is what Consistency names.
+func (t Test) isolationLevel() (checkers.Level, error) {
 	if t.Consistency == "" {
 		return checkers.StrictSerializable, nil
 	}
@@ -72,7 +72,7 @@ func (t Test) level() (checkers.Level, error) {
 		}
 		names = append(names, name)
 	}
-	return 0, fmt.Errorf("there is no consistency %q: there are %s", t.Consistency, strings.Join(names, ", "))
+	return 0, fmt.Errorf("unknown consistency %q; the choices are: %s", t.Consistency, strings.Join(names, ", "))
 }
 
 // Space bends a space to what Maelstrom does: its only faults are partitions, and its network loses and repeats no message.
@@ -170,12 +170,12 @@ func (c *Cluster) Build() harness.Progress {
 	c.addClients()
 	for _, s := range services {
 		c.ids[s.name] = r.AddBystander(func(sim.NodeID) sim.Node {
-			return sim.Spawn(func(p *sim.Proc) { c.serve(p, s.name, s.start(p.Rand())) })
+			return sim.Spawn(func(p *sim.Proc) { c.runService(p, s.name, s.start(p.Rand())) })
 		})
 	}
-	c.coordinator = r.AddBystander(func(sim.NodeID) sim.Node { return sim.Spawn(c.coordinate) })
+	c.coordinator = r.AddBystander(func(sim.NodeID) sim.Node { return sim.Spawn(c.coordinateSetup) })
 	r.World.At(0, c.bootAll)
-	return harness.Progress{Await: c.served, Waiting: c.waiting}
+	return harness.Progress{Await: c.countServed, Waiting: c.describeWait}
 }
 
 // Hear takes what a node has printed on standard error.
@@ -191,7 +191,7 @@ func (c *Cluster) watchEnds() {
 	c.run.World.Watch(func(s *sim.Step) {
 		if end, ok := s.Payload.(guest.Ended); ok && int(s.Node) <= len(c.nodes) {
 			running.Check(false, func() string {
-				return fmt.Sprintf("%s has ended with code %d; the last that it said: %s", c.nodes[s.Node-1], end.Code, cmp.Or(end.Why, c.said[s.Node-1], "nothing"))
+				return fmt.Sprintf("%s exited with code %d; its last output: %s", c.nodes[s.Node-1], end.Code, cmp.Or(end.Why, c.said[s.Node-1], "nothing"))
 			})
 		}
 	})

@@ -91,7 +91,7 @@ func TestWrongNodesAreFound(t *testing.T) {
 		{"echo", "untyped", "nodes speak Maelstrom's protocol", "prints a message without a type"},
 		{"echo", "silent", "clients are served", "n0 has not answered init"},
 		{"echo", "faint", "no program panics", "too much"},
-		{"echo", "quits", "no node ends", "has ended with code 3"},
+		{"echo", "quits", "no node ends", "exited with code 3"},
 	} {
 		t.Run(test.workload+" "+test.mistake, func(t *testing.T) {
 			s := cluster(t, test.workload, test.mistake)
@@ -125,11 +125,11 @@ func TestAvailabilityIsWhatWasAsked(t *testing.T) {
 
 func TestWhatIsNoTestIsRefused(t *testing.T) {
 	for want, test := range map[string]maelstrom.Test{
-		`there is no workload "raft": there are broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, txn-list-append, txn-rw-register, unique-ids`: {Workload: "raft"},
-		`there is no consistency "good": there are read-uncommitted, read-committed, snapshot-isolation, serializable, strict-serializable`:                 {Workload: "txn-list-append", Consistency: "good"},
-		`consistency is for transactions, and echo has none`:              {Workload: "echo", Consistency: "serializable"},
-		`availability is "1.1": write total, or a number from 0 to 1`:     {Workload: "echo", Availability: "1.1"},
-		`availability is "partial": write total, or a number from 0 to 1`: {Workload: "echo", Availability: "partial"},
+		`unknown workload "raft"; the choices are: broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, txn-list-append, txn-rw-register, unique-ids`: {Workload: "raft"},
+		`unknown consistency "good"; the choices are: read-uncommitted, read-committed, snapshot-isolation, serializable, strict-serializable`:                 {Workload: "txn-list-append", Consistency: "good"},
+		`consistency applies only to transactions, and echo has none`:                                                                                          {Workload: "echo", Consistency: "serializable"},
+		`availability is "1.1", but must be total or a number from 0 to 1`:                                                                                     {Workload: "echo", Availability: "1.1"},
+		`availability is "partial", but must be total or a number from 0 to 1`:                                                                                 {Workload: "echo", Availability: "partial"},
 	} {
 		assert.EqualError(t, test.Check(), want)
 	}

@@ -44,13 +44,13 @@ func (m *Message) line() []byte {
 func encode(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
-		panic(fmt.Sprintf("maelstrom: %v has no JSON: %v", v, err))
+		panic(fmt.Sprintf("maelstrom: cannot encode %v as JSON: %v", v, err))
 	}
 	return text
 }
 
-// request is the body of one, with these fields.
-func request(kind string, id int64, fields map[string]any) string {
+// encodeRequest is the body of one, with these fields.
+func encodeRequest(kind string, id int64, fields map[string]any) string {
 	body := map[string]any{"type": kind, "msg_id": id}
 	for name, v := range fields {
 		body[name] = v

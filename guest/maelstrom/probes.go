@@ -26,27 +26,27 @@ const (
 	fullPoll   = "poll that returns a record"
 )
 
-// retrying is the probe that attempts an operation with a new value each time.
-func retrying(op nemesis.Op) probe {
+// retryProbe is the probe that attempts an operation with a new value each time.
+func retryProbe(op nemesis.Op) probe {
 	return probe{op.Kind, func(c *client) {
 		attempt := op
 		attempt.Value = c.newValue()
-		c.do(attempt, false)
+		c.runOperation(attempt, false)
 	}}
 }
 
 // swapping is the probe for cas. It uses a key of the client's own, so that no other operation can make the comparison fail.
 var swapping = probe{"cas", func(c *client) {
 	key, old := strconv.Itoa(len(keys)+c.number), c.newValue()
-	if c.do(nemesis.Op{Kind: "write", Key: key, Value: old}, false) {
-		c.do(nemesis.Op{Kind: "cas", Key: key, Arg: old, Value: c.newValue()}, false)
+	if c.runOperation(nemesis.Op{Kind: "write", Key: key, Value: old}, false) {
+		c.runOperation(nemesis.Op{Kind: "cas", Key: key, Arg: old, Value: c.newValue()}, false)
 	}
 }}
 
-// writing is the probe for transactions that write by the function of this name.
-func writing(write string) probe {
+// writeProbe is the probe for transactions that write by the function of this name.
+func writeProbe(write string) probe {
 	return probe{writingTxn, func(c *client) {
-		c.do(nemesis.Op{Kind: "txn", Arg: fmt.Sprintf("%s %s %d", write, keys[0], number(c.newValue()))}, false)
+		c.runOperation(nemesis.Op{Kind: "txn", Arg: fmt.Sprintf("%s %s %d", write, keys[0], parseNumber(c.newValue()))}, false)
 	}}
 }
 
@@ -80,7 +80,7 @@ func (c *client) awaitConvergence() {
 	}
 }
 
-// writes reports whether a transaction has more than reads.
-func writes(txn string) bool {
-	return slices.ContainsFunc(operations(txn), func(o []any) bool { return o[0] != "r" })
+// hasWrites reports whether a transaction has more than reads.
+func hasWrites(txn string) bool {
+	return slices.ContainsFunc(parseTxn(txn), func(o []any) bool { return o[0] != "r" })
 }

@@ -37,8 +37,8 @@ type question struct {
 	Create bool            `json:"create_if_not_exists"`
 }
 
-// serve runs a service on its node.
-func (c *Cluster) serve(p *sim.Proc, name string, s service) {
+// runService runs a service on its node.
+func (c *Cluster) runService(p *sim.Proc, name string, s service) {
 	for {
 		mail, _ := p.Recv(sim.Forever)
 		m, ok := mail.Msg.(*Message)
@@ -46,7 +46,7 @@ func (c *Cluster) serve(p *sim.Proc, name string, s service) {
 			continue
 		}
 		var q question
-		answer := failure(notSupported, "it is no request that "+name+" knows")
+		answer := errorReply(notSupported, "it is no request that "+name+" knows")
 		if json.Unmarshal([]byte(m.Body), &q) == nil {
 			if a := s.handle(m.From, q); a != nil {
 				answer = a
@@ -62,7 +62,7 @@ func (c *Cluster) serve(p *sim.Proc, name string, s service) {
 	}
 }
 
-func failure(code int, text string) map[string]any {
+func errorReply(code int, text string) map[string]any {
 	return map[string]any{"type": "error", "code": code, "text": text}
 }
 
@@ -71,21 +71,21 @@ type store map[string]string
 
 // apply handles a request, and returns what the store is then. changed is whether that is another one.
 func (s store) apply(q question) (after store, changed bool, answer map[string]any) {
-	key := spelled(q.Key)
+	key := canonicalJSON(q.Key)
 	value, there := s[key]
-	to := spelled(q.Value)
+	to := canonicalJSON(q.Value)
 	switch q.Type {
 	case "read":
 		if !there {
-			return s, false, failure(noSuchKey, "key does not exist")
+			return s, false, errorReply(noSuchKey, "key does not exist")
 		}
 		return s, false, map[string]any{"type": "read_ok", "value": json.RawMessage(value)}
 	case "write":
 	case "cas":
-		if to = spelled(q.To); !there && !q.Create {
-			return s, false, failure(noSuchKey, "key does not exist")
-		} else if from := spelled(q.From); there && value != from {
-			return s, false, failure(anotherValue, "current value "+value+" is not "+from)
+		if to = canonicalJSON(q.To); !there && !q.Create {
+			return s, false, errorReply(noSuchKey, "key does not exist")
+		} else if from := canonicalJSON(q.From); there && value != from {
+			return s, false, errorReply(anotherValue, "current value "+value+" is not "+from)
 		}
 	default:
 		return s, false, nil
@@ -102,8 +102,8 @@ func (s store) apply(q question) (after store, changed bool, answer map[string]a
 	return after, true, answer
 }
 
-// spelled is JSON with its spaces and the order of its fields made alike.
-func spelled(text json.RawMessage) string {
+// canonicalJSON is JSON with its spaces and the order of its fields made alike.
+func canonicalJSON(text json.RawMessage) string {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	var v any
@@ -169,7 +169,7 @@ func (l *lastWriterWins) handle(_ string, q question) map[string]any {
 	l.replicas[l.random.IntN(len(l.replicas))].merge(&l.replicas[l.random.IntN(len(l.replicas))])
 	r := &l.replicas[l.random.IntN(len(l.replicas))]
 	after, _, answer := r.store.apply(q)
-	if key := spelled(q.Key); q.Type != "read" && answer != nil && answer["type"] != "error" {
+	if key := canonicalJSON(q.Key); q.Type != "read" && answer != nil && answer["type"] != "error" {
 		r.set(key, after[key], r.clock)
 		r.clock++
 	}

@@ -46,9 +46,9 @@ func (c *Cluster) bootAll() {
 // setupComplete tells a client to begin.
 type setupComplete struct{}
 
-// coordinate runs on a machine that no fault strikes. It leads through the phases of the setup, and relays the messages that
+// coordinateSetup runs on a machine that no fault strikes. It leads through the phases of the setup, and relays the messages that
 // bypass faults.
-func (c *Cluster) coordinate(p *sim.Proc) {
+func (c *Cluster) coordinateSetup(p *sim.Proc) {
 	c.awaitGreetings(p, 1)
 	c.initialised = true
 	if c.workload.topology {
@@ -62,7 +62,7 @@ func (c *Cluster) coordinate(p *sim.Proc) {
 		p.Send(c.ids[one.name], setupComplete{})
 	}
 	for {
-		c.relay(p, sim.Forever)
+		c.relayMessage(p, sim.Forever)
 	}
 }
 
@@ -70,12 +70,12 @@ func (c *Cluster) coordinate(p *sim.Proc) {
 func (c *Cluster) awaitGreetings(p *sim.Proc, count int) {
 	isBehind := func(one *console) bool { return one == nil || one.greeted < count }
 	for end := p.Elapsed() + setupTimeout; p.Elapsed() < end && slices.ContainsFunc(c.consoles, isBehind); {
-		c.relay(p, end-p.Elapsed())
+		c.relayMessage(p, end-p.Elapsed())
 	}
 }
 
-// relay waits for a message and passes it on. An answer to a greeting only ends the wait.
-func (c *Cluster) relay(p *sim.Proc, timeout time.Duration) {
+// relayMessage waits for a message and passes it on. An answer to a greeting only ends the wait.
+func (c *Cluster) relayMessage(p *sim.Proc, timeout time.Duration) {
 	mail, _ := p.Recv(timeout)
 	if m, ok := mail.Msg.(*Message); ok && m.To != greeter {
 		p.Sleep(c.run.Plan.Link.Latency.Min) // or nodes that answer each other at once would stop the clock
@@ -90,9 +90,9 @@ func (c *client) awaitSetup() {
 	}
 }
 
-// route returns the machine that a node hands a message to: its destination, or the coordinator if the message must bypass
+// routeMessage returns the machine that a node hands a message to: its destination, or the coordinator if the message must bypass
 // faults. Maelstrom has no faults during setup, and applies partitions by src, so it never drops a message from a client.
-func (c *Cluster) route(m *Message) sim.NodeID {
+func (c *Cluster) routeMessage(m *Message) sim.NodeID {
 	plan := &c.run.Plan
 	arrival := time.Duration(c.run.World.Now()) + plan.Link.Slowest() + pause // a busy node sends late
 	exposed := c.isNode(m.To) && len(plan.Faults) > 0 && plan.Faults[0].At <= arrival

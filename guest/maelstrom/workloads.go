@@ -40,14 +40,14 @@ type ask struct {
 	fields map[string]any // of the request
 }
 
-// one asks for what one field says.
-func one(field string, value func(op nemesis.Op) any) func(op nemesis.Op) ask {
+// withField asks for what one field says.
+func withField(field string, value func(op nemesis.Op) any) func(op nemesis.Op) ask {
 	return func(op nemesis.Op) ask { v := value(op); return ask{v, map[string]any{field: v}} }
 }
 
-func nothing(nemesis.Op) ask { return ask{} }
+func withoutFields(nemesis.Op) ask { return ask{} }
 
-func valueOf(op nemesis.Op) any { return number(op.Value) }
+func valueOf(op nemesis.Op) any { return parseNumber(op.Value) }
 
 // keys are numbers, as Maelstrom has them. Logs have the same as texts.
 var keys = []string{"1", "2", "3", "4"}
@@ -55,112 +55,112 @@ var keys = []string{"1", "2", "3", "4"}
 var workloads = []*workload{
 	{
 		name: "broadcast", clients: 1, topology: true, eventual: true, last: []nemesis.Op{{Kind: "read"}},
-		probes: []probe{retrying(nemesis.Op{Kind: "broadcast"})},
+		probes: []probe{retryProbe(nemesis.Op{Kind: "broadcast"})},
 		kinds: []kind{
-			{OpKind: nemesis.OpKind{Kind: "broadcast", Weight: 1, Value: true}, ask: one("message", valueOf)},
-			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "messages", shape: aList},
+			{OpKind: nemesis.OpKind{Kind: "broadcast", Weight: 1, Value: true}, ask: withField("message", valueOf)},
+			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: withoutFields, answer: "messages", shape: aList},
 		},
 	}, {
 		name: "echo", clients: 1, last: []nemesis.Op{{Kind: "echo", Value: "v0"}},
 		kinds: []kind{{
 			OpKind: nemesis.OpKind{Kind: "echo", Weight: 1, Value: true}, answer: "echo",
-			ask: one("echo", func(op nemesis.Op) any { return fmt.Sprintf("Please echo %d", number(op.Value)) }),
+			ask: withField("echo", func(op nemesis.Op) any { return fmt.Sprintf("Please echo %d", parseNumber(op.Value)) }),
 		}},
 	},
-	counter("g-counter", 0),
+	counterWorkload("g-counter", 0),
 	{
 		name: "g-set", clients: 1, eventual: true, last: []nemesis.Op{{Kind: "read"}},
-		probes: []probe{retrying(nemesis.Op{Kind: "add"})},
+		probes: []probe{retryProbe(nemesis.Op{Kind: "add"})},
 		kinds: []kind{
-			{OpKind: nemesis.OpKind{Kind: "add", Weight: 1, Value: true}, ask: one("element", valueOf)},
-			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "value", shape: aList},
+			{OpKind: nemesis.OpKind{Kind: "add", Weight: 1, Value: true}, ask: withField("element", valueOf)},
+			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: withoutFields, answer: "value", shape: aList},
 		},
 	},
 	kafka,
 	{
 		name: "lin-kv", clients: 2, last: []nemesis.Op{{Kind: "read", Key: "1"}, {Kind: "read", Key: "2"}, {Kind: "read", Key: "3"}, {Kind: "read", Key: "4"}},
-		probes: []probe{retrying(nemesis.Op{Kind: "write", Key: "1"}), swapping},
+		probes: []probe{retryProbe(nemesis.Op{Kind: "write", Key: "1"}), swapping},
 		kinds: []kind{
 			{
 				OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, answer: "value", finds: true,
-				ask: func(op nemesis.Op) ask { return ask{nil, map[string]any{"key": number(op.Key)}} },
+				ask: func(op nemesis.Op) ask { return ask{nil, map[string]any{"key": parseNumber(op.Key)}} },
 			}, {
 				OpKind: nemesis.OpKind{Kind: "write", Weight: 1, Key: true, Value: true},
 				ask: func(op nemesis.Op) ask {
-					return ask{number(op.Value), map[string]any{"key": number(op.Key), "value": number(op.Value)}}
+					return ask{parseNumber(op.Value), map[string]any{"key": parseNumber(op.Key), "value": parseNumber(op.Value)}}
 				},
 			}, {
 				OpKind: nemesis.OpKind{Kind: "cas", Weight: 1, Key: true, Value: true, Arg: earlierValue}, finds: true,
 				ask: func(op nemesis.Op) ask {
-					from, to := number(op.Arg), number(op.Value)
-					return ask{[]int{from, to}, map[string]any{"key": number(op.Key), "from": from, "to": to}}
+					from, to := parseNumber(op.Arg), parseNumber(op.Value)
+					return ask{[]int{from, to}, map[string]any{"key": parseNumber(op.Key), "from": from, "to": to}}
 				},
 			},
 		},
 	},
-	counter("pn-counter", -5),
-	transactions("txn-list-append", "append"),
-	transactions("txn-rw-register", "w"),
+	counterWorkload("pn-counter", -5),
+	txnWorkload("txn-list-append", "append"),
+	txnWorkload("txn-rw-register", "w"),
 	{
 		name: "unique-ids", clients: 2, last: []nemesis.Op{{Kind: "generate"}, {Kind: "generate"}}, // one id cannot collide
-		kinds: []kind{{OpKind: nemesis.OpKind{Kind: "generate", Weight: 1}, ask: nothing, answer: "id"}},
+		kinds: []kind{{OpKind: nemesis.OpKind{Kind: "generate", Weight: 1}, ask: withoutFields, answer: "id"}},
 	},
 }
 
-// counter is a workload whose additions are of at least so much, and less than 5.
-func counter(name string, least int) *workload {
+// counterWorkload is a workload whose additions are of at least so much, and less than 5.
+func counterWorkload(name string, least int) *workload {
 	return &workload{
 		name: name, clients: 1, eventual: true, last: []nemesis.Op{{Kind: "read"}},
-		probes: []probe{retrying(nemesis.Op{Kind: "add", Arg: "1"})},
+		probes: []probe{retryProbe(nemesis.Op{Kind: "add", Arg: "1"})},
 		kinds: []kind{
 			{
 				OpKind: nemesis.OpKind{Kind: "add", Weight: 1, Arg: func(_ nemesis.Op, _ []nemesis.Op, below func(n int) int) string {
 					return strconv.Itoa(least + below(5-least))
 				}},
-				ask: one("delta", func(op nemesis.Op) any { return number(op.Arg) }),
+				ask: withField("delta", func(op nemesis.Op) any { return parseNumber(op.Arg) }),
 			},
-			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: nothing, answer: "value", shape: anInteger},
+			{OpKind: nemesis.OpKind{Kind: "read", Weight: 1}, ask: withoutFields, answer: "value", shape: anInteger},
 		},
 	}
 }
 
-// transactions is a workload whose transactions read, and write by the function of this name.
-func transactions(name, write string) *workload {
+// txnWorkload is a workload whose transactions read, and write by the function of this name.
+func txnWorkload(name, write string) *workload {
 	const longest = 4
 	return &workload{
-		name: name, clients: 2, last: []nemesis.Op{{Kind: "txn", Arg: "r 1, r 2, r 3, r 4"}}, probes: []probe{writing(write)},
+		name: name, clients: 2, last: []nemesis.Op{{Kind: "txn", Arg: "r 1, r 2, r 3, r 4"}}, probes: []probe{writeProbe(write)},
 		kinds: []kind{{
 			OpKind: nemesis.OpKind{Kind: "txn", Weight: 1, Value: true, Arg: func(op nemesis.Op, _ []nemesis.Op, below func(n int) int) string {
 				parts := make([]string, 1+below(longest))
 				for i := range parts {
 					key := keys[below(len(keys))]
 					if parts[i] = "r " + key; below(2) == 0 {
-						parts[i] = fmt.Sprintf("%s %s %d", write, key, longest*number(op.Value)+i) // which nobody else writes
+						parts[i] = fmt.Sprintf("%s %s %d", write, key, longest*parseNumber(op.Value)+i) // which nobody else writes
 					}
 				}
 				return strings.Join(parts, ", ")
 			}},
-			ask: one("txn", func(op nemesis.Op) any { return operations(op.Arg) }), answer: "txn", shape: aList,
+			ask: withField("txn", func(op nemesis.Op) any { return parseTxn(op.Arg) }), answer: "txn", shape: aList,
 		}},
 	}
 }
 
-// operations are those of a transaction: "r 1, append 2 7" is [["r", 1, null], ["append", 2, 7]].
-func operations(text string) [][]any {
+// parseTxn are those of a transaction: "r 1, append 2 7" is [["r", 1, null], ["append", 2, 7]].
+func parseTxn(text string) [][]any {
 	var all [][]any
 	for part := range strings.SplitSeq(text, ", ") {
 		words := append(strings.Fields(part), "", "", "")
-		o := []any{words[0], number(words[1]), nil}
+		o := []any{words[0], parseNumber(words[1]), nil}
 		if words[2] != "" {
-			o[2] = number(words[2])
+			o[2] = parseNumber(words[2])
 		}
 		all = append(all, o)
 	}
 	return all
 }
 
-// number is that of a value, such as v7, or of a key. What is none in a plan that was written by hand counts as 0.
-func number(text string) int {
+// parseNumber is that of a value, such as v7, or of a key. What is none in a plan that was written by hand counts as 0.
+func parseNumber(text string) int {
 	n, _ := strconv.Atoi(strings.TrimPrefix(text, "v"))
 	return n
 }

@@ -12,8 +12,8 @@ type assertion struct{ kind, message string }
 // Held reports whether an assertion, as build.Program lists it, was reached with a true condition.
 func (r *Run) Held(kind, message string) bool { return r.held[assertion{kind, message}] }
 
-// hearAssertion fails the test that violates an assertion. The asserting goroutine descends from the test named creator.
-func (r *Run) hearAssertion(creator string, hit assertions.Hit) {
+// handleAssertion fails the test that violates an assertion. The asserting goroutine descends from the test named creator.
+func (r *Run) handleAssertion(creator string, hit assertions.Hit) {
 	if hit.Holds {
 		if r.held == nil {
 			r.held = map[assertion]bool{}
@@ -24,8 +24,8 @@ func (r *Run) hearAssertion(creator string, hit assertions.Hit) {
 		return
 	}
 	line := fmt.Sprintf("    assertion failed: %s %q at %s", hit.Kind, hit.Message, hit.Where())
-	t := r.find(creator)
-	if running := r.running(); (t == nil || t.Outcome != "") && len(running) > 0 {
+	t := r.findTest(creator)
+	if running := r.runningTests(); (t == nil || t.Outcome != "") && len(running) > 0 {
 		// A timer, or a goroutine that outlives its test, such as a shared server, works for the test that runs.
 		if t != nil {
 			line += " (in a goroutine that " + t.Name + " started)"
@@ -40,15 +40,15 @@ func (r *Run) hearAssertion(creator string, hit assertions.Hit) {
 	} else if slices.Contains(t.violations, hit.Message) {
 		return
 	} else {
-		t.violate(hit.Message)
+		t.recordViolation(hit.Message)
 	}
 	current := r.current
 	r.current = t
-	r.print(line)
+	r.appendOutput(line)
 	r.current = current
 }
 
-func (t *Test) violate(message string) {
+func (t *Test) recordViolation(message string) {
 	t.violations = append(t.violations, message)
 	for ; t != nil; t = t.parent {
 		if t.violated = true; t.Outcome != "" {

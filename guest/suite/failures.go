@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// running are the tests that have begun and neither ended nor paused, without those that only wait for such a subtest.
-func (r *Run) running() (list []*Test) {
+// runningTests are the tests that have begun and neither ended nor paused, without those that only wait for such a subtest.
+func (r *Run) runningTests() (list []*Test) {
 	for _, t := range r.Tests {
 		if t.Outcome == "" && !t.paused {
 			list = append(slices.DeleteFunc(list, func(other *Test) bool { return other == t.parent }), t)
@@ -23,7 +23,7 @@ func (r *Run) blameEnd() {
 	if r.End.Code == 0 {
 		return
 	}
-	suspects, crash := r.running(), r.crashReport()
+	suspects, crash := r.runningTests(), r.crashReport()
 	if t := r.current; t != nil && len(crash) > 0 && len(t.Lines) >= len(crash) {
 		if t.Outcome == "FAIL" { // the testing package ends a test that panics, and its parents
 			t.blamed = true
@@ -60,7 +60,7 @@ func (r *Run) crashReport() []string {
 func crashedIn(crash []string, t *Test) bool {
 	_, stacks, _ := strings.Cut(strings.Join(crash, "\n"), "\ngoroutine ")
 	stack, _, _ := strings.Cut(stacks, "\n\n")
-	return slices.ContainsFunc([]string{".", "(", " "}, func(next string) bool { return strings.Contains(stack, "."+t.top().Name+next) })
+	return slices.ContainsFunc([]string{".", "(", " "}, func(next string) bool { return strings.Contains(stack, "."+t.topLevel().Name+next) })
 }
 
 func (t *Test) failed() bool { return t.Outcome == "FAIL" || t.violated || t.blamed }
@@ -120,7 +120,7 @@ func (r *Run) Failures() (list []Failure) {
 	}
 	for _, t := range r.Failed() {
 		f := Failure{Name: t.Name}
-		r.describe(&f, t, "", fmt.Sprintf("  seed=%d", r.Seed))
+		r.describeFailure(&f, t, "", fmt.Sprintf("  seed=%d", r.Seed))
 		if t.blamed {
 			f.Causes, f.Report, why = append(f.Causes, "end of the program"), f.Report+why, ""
 		}
@@ -130,7 +130,7 @@ func (r *Run) Failures() (list []Failure) {
 		list[len(list)-1].Report += why
 		return list
 	}
-	headline := fmt.Sprintf("the program ended with code %d", r.End.Code)
+	headline := fmt.Sprintf("the program exited with code %d", r.End.Code)
 	if r.violated && r.orphaned && r.crashReport() == nil {
 		headline = "the program violated an assertion outside all tests"
 	}
@@ -142,10 +142,10 @@ func (r *Run) Failures() (list []Failure) {
 	return append(list, Failure{program, []string{headline}, b.String() + why})
 }
 
-// describe adds a test and its failed subtests to a failure.
-func (r *Run) describe(f *Failure, t *Test, indent, also string) {
+// describeFailure adds a test and its failed subtests to a failure.
+func (r *Run) describeFailure(f *Failure, t *Test, indent, also string) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s--- FAIL: %s (%s)%s\n", indent, t.Name, cmp.Or(t.Took, "it has not ended"), also)
+	fmt.Fprintf(&b, "%s--- FAIL: %s (%s)%s\n", indent, t.Name, cmp.Or(t.Took, "unfinished"), also)
 	for _, line := range t.Lines {
 		fmt.Fprintf(&b, "%s%s\n", indent, line)
 	}
@@ -156,7 +156,7 @@ func (r *Run) describe(f *Failure, t *Test, indent, also string) {
 	innermost := len(t.violations) == 0
 	for _, sub := range r.Tests {
 		if sub.parent == t && sub.failed() {
-			r.describe(f, sub, indent+"    ", "")
+			r.describeFailure(f, sub, indent+"    ", "")
 			innermost = false
 		}
 	}

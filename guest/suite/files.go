@@ -62,7 +62,7 @@ func (w *walk) add(folder, to string, wanted func(name string) bool) error {
 			return nil
 		}
 		if w.size += info.Size(); w.size > mostFiles {
-			return fmt.Errorf("%s has more than %d MiB of files: no node can have them all", folder, mostFiles>>20)
+			return fmt.Errorf("%s has more than %d MiB of files, too much to copy to a node", folder, mostFiles>>20)
 		}
 		text, err := os.ReadFile(file)
 		if err == nil {

@@ -42,21 +42,21 @@ type Test struct {
 // marker is what the testing package puts before its own words, when it is asked for them by -test.v=test2json.
 const marker = '\x16'
 
-func (r *Run) hear(line string) {
+func (r *Run) handleLine(line string) {
 	if text, own, marked := strings.Cut(line, string(marker)); marked {
 		if text != "" {
-			r.print(text)
+			r.appendOutput(text)
 		}
-		r.follow(own)
+		r.handleTestEvent(own)
 		return
 	}
 	if r.current == nil && strings.HasPrefix(line, "-test.shuffle ") {
 		return // a time, which means nothing here
 	}
-	r.print(line)
+	r.appendOutput(line)
 }
 
-func (r *Run) print(line string) {
+func (r *Run) appendOutput(line string) {
 	if r.current != nil {
 		r.current.Lines = append(r.current.Lines, line)
 		if r.shown != r.current {
@@ -66,17 +66,17 @@ func (r *Run) print(line string) {
 	r.Lines, r.shown = append(r.Lines, line), r.current
 }
 
-// follow makes sense of a line of the testing package.
-func (r *Run) follow(line string) {
+// handleTestEvent makes sense of a line of the testing package.
+func (r *Run) handleTestEvent(line string) {
 	what, rest, _ := strings.Cut(strings.TrimLeft(line, " ="), " ")
 	name := strings.TrimSpace(rest)
 	switch what {
 	case "START":
 		test, program, _ := strings.Cut(name, " ")
-		if t := r.find(test); t != nil {
+		if t := r.findTest(test); t != nil {
 			t.Starts = program
 		} else if r.current != nil {
-			r.current.top().Starts = program
+			r.current.topLevel().Starts = program
 		}
 		return
 	case "RUN":
@@ -86,7 +86,7 @@ func (r *Run) follow(line string) {
 			r.begins(name)
 		}
 	case "PAUSE", "CONT":
-		if r.current = r.find(name); r.current != nil {
+		if r.current = r.findTest(name); r.current != nil {
 			r.current.paused = what == "PAUSE"
 		}
 	case "PASS":
@@ -94,12 +94,12 @@ func (r *Run) follow(line string) {
 			line = "FAIL"
 		}
 	case "NAME":
-		r.current = r.find(name)
+		r.current = r.findTest(name)
 		return
 	case "---":
 		outcome, ended, _ := strings.Cut(name, ": ")
 		name, took, _ := strings.Cut(ended, " (")
-		if t := r.find(name); t != nil {
+		if t := r.findTest(name); t != nil {
 			if t.violated { // which the testing package does not know
 				line, outcome = strings.Replace(line, outcome, "FAIL", 1), "FAIL"
 			}
@@ -110,7 +110,7 @@ func (r *Run) follow(line string) {
 	r.Lines, r.shown = append(r.Lines, line), r.current
 }
 
-func (r *Run) find(name string) *Test {
+func (r *Run) findTest(name string) *Test {
 	for _, t := range slices.Backward(r.Tests) {
 		if t.Name == name {
 			return t
@@ -122,14 +122,14 @@ func (r *Run) find(name string) *Test {
 // parentOf is the test that has this subtest: names of subtests may have slashes in them.
 func (r *Run) parentOf(name string) *Test {
 	for i := strings.LastIndexByte(name, '/'); i >= 0; i = strings.LastIndexByte(name[:i], '/') {
-		if t := r.find(name[:i]); t != nil {
+		if t := r.findTest(name[:i]); t != nil {
 			return t
 		}
 	}
 	return nil
 }
 
-func (t *Test) top() *Test {
+func (t *Test) topLevel() *Test {
 	for t.parent != nil {
 		t = t.parent
 	}

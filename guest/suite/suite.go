@@ -63,9 +63,9 @@ func (s *Suite) Run(seed uint64) *Run {
 	day := sim.NewStream(seed, "time of day").At(0) % uint64(24*time.Hour)
 	o := guest.Options{
 		Args: args, Env: append([]string{"PWD=" + s.Folder, "HOME=/tmp"}, s.Env...), Files: s.Files,
-		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.hear(line) },
+		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.handleLine(line) },
 	}
-	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) { r.hearAssertion(test, hit) })
+	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) { r.handleAssertion(test, hit) })
 	w.Add(s.Program.Nodes(o))
 	limit := clock.Time(time.Duration(day) + timeout + farewell)
 	for more := true; more && !ended; {
@@ -75,7 +75,7 @@ func (s *Suite) Run(seed uint64) *Run {
 	case v != nil:
 		r.End = guest.Ended{Code: 2, Why: v.Error()}
 	case !ended:
-		r.End = guest.Ended{Code: 2, Why: "it has not ended within " + timeout.String()}
+		r.End = guest.Ended{Code: 2, Why: "it did not finish within " + timeout.String()}
 	}
 	r.blameEnd()
 	r.Hash = w.DeepHash()

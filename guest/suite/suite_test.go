@@ -111,7 +111,7 @@ func TestReports(t *testing.T) {
 	assert.Contains(t, r.Report(), "--- FAIL: TestPanics (0.00s)  seed=1\npanic: oops")
 
 	r = bank(t, "Waits", "WAIT=1").Run(1)
-	assert.Contains(t, r.Report(), "--- FAIL: TestWaits (it has not ended)  seed=1\npanic: test timed out after 1m0s\n")
+	assert.Contains(t, r.Report(), "--- FAIL: TestWaits (unfinished)  seed=1\npanic: test timed out after 1m0s\n")
 	assert.Regexp(t, `bank\.TestWaits\(0x\w+\)`, r.Report(), "its stack")
 
 	r = bank(t, "Starts|Chance").Run(1)

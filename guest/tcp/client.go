@@ -33,7 +33,7 @@ type Stream struct {
 // os.ErrDeadlineExceeded, as it is wherever a call waits too long.
 func (c *Client) Dial(to sim.NodeID, port uint16, timeout time.Duration) (*Stream, error) {
 	conn := c.stack.Dial(to, port)
-	err := c.await(c.after(timeout), func() bool { return conn.Connected() != wasi.EINPROGRESS })
+	err := c.await(c.deadlineAfter(timeout), func() bool { return conn.Connected() != wasi.EINPROGRESS })
 	if err == nil {
 		err = conn.Connected()
 	}
@@ -49,14 +49,14 @@ func (c *Client) Listen(port uint16) (*Listener, error) { return c.stack.Listen(
 
 // Accept waits for a connection.
 func (c *Client) Accept(l *Listener, timeout time.Duration) (*Stream, error) {
-	if err := c.await(c.after(timeout), func() bool { return l.Pending() > 0 }); err != nil {
+	if err := c.await(c.deadlineAfter(timeout), func() bool { return l.Pending() > 0 }); err != nil {
 		return nil, err
 	}
 	return &Stream{client: c, conn: l.Accept(), deadline: never}, nil
 }
 
 // SetTimeout has all calls of the stream end before this time has passed from now on; [sim.Forever] lets them wait.
-func (s *Stream) SetTimeout(d time.Duration) { s.deadline = s.client.after(d) }
+func (s *Stream) SetTimeout(d time.Duration) { s.deadline = s.client.deadlineAfter(d) }
 
 // Read is part of io.Reader.
 func (s *Stream) Read(b []byte) (int, error) {
@@ -90,12 +90,12 @@ func (s *Stream) Close() error {
 
 // Sleep lets time pass.
 func (c *Client) Sleep(d time.Duration) {
-	_ = c.await(c.after(d), func() bool { return false })
+	_ = c.await(c.deadlineAfter(d), func() bool { return false })
 }
 
 // Recv returns the next message that is no packet of TCP, such as a timer of the node; false if none came before the timeout.
 func (c *Client) Recv(timeout time.Duration) (sim.Mail, bool) {
-	if c.await(c.after(timeout), func() bool { return len(c.mail) > 0 }) != nil {
+	if c.await(c.deadlineAfter(timeout), func() bool { return len(c.mail) > 0 }) != nil {
 		return sim.Mail{}, false
 	}
 	m := c.mail[0]
@@ -103,8 +103,8 @@ func (c *Client) Recv(timeout time.Duration) (sim.Mail, bool) {
 	return m, true
 }
 
-// after returns the time of Elapsed at which a timeout ends that begins now.
-func (c *Client) after(timeout time.Duration) time.Duration {
+// deadlineAfter returns the time of Elapsed at which a timeout ends that begins now.
+func (c *Client) deadlineAfter(timeout time.Duration) time.Duration {
 	if timeout == sim.Forever {
 		return never
 	}

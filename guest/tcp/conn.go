@@ -82,7 +82,7 @@ func (c *Conn) Readable() bool {
 
 // Writable reports whether Write would return anything but EAGAIN.
 func (c *Conn) Writable() bool {
-	return c.failure != nil || c.out.ended || c.state == open && c.out.room() > 0
+	return c.failure != nil || c.out.ended || c.state == open && c.out.freeSpace() > 0
 }
 
 // Read takes what has arrived: EAGAIN if that is nothing, io.EOF at the end of the stream. What arrived before a connection
@@ -114,7 +114,7 @@ func (c *Conn) Write(b []byte) (int, error) {
 		return 0, wasi.EAGAIN
 	}
 	n := c.out.write(b)
-	c.settle(c.stack.p.Elapsed())
+	c.flushAndSchedule(c.stack.p.Elapsed())
 	return n, nil
 }
 
@@ -127,7 +127,7 @@ func (c *Conn) CloseRead() {
 
 // maybeTellRoom lets a peer go on that has waited for the program to read.
 func (c *Conn) maybeTellRoom() {
-	if c.failure == nil && c.in.reach()-c.in.limit >= window/2 {
+	if c.failure == nil && c.in.windowEnd()-c.in.limit >= window/2 {
 		c.ackAt = c.stack.p.Elapsed()
 		c.setAlarm()
 	}
@@ -137,7 +137,7 @@ func (c *Conn) maybeTellRoom() {
 func (c *Conn) CloseWrite() {
 	if c.failure == nil && !c.out.ended {
 		c.out.ended = true
-		c.settle(c.stack.p.Elapsed())
+		c.flushAndSchedule(c.stack.p.Elapsed())
 	}
 }
 
@@ -155,7 +155,7 @@ func (c *Conn) Close() {
 	case c.in.unread.Len() > 0:
 		c.reset()
 	case c.out.ended:
-		c.settle(c.stack.p.Elapsed())
+		c.flushAndSchedule(c.stack.p.Elapsed())
 	default:
 		c.CloseWrite()
 	}
@@ -185,12 +185,12 @@ func (c *Conn) receive(m *packet) {
 	if m.at <= c.in.told { // the packet that an acknowledgement now is for, or a later copy of it
 		c.echo = max(c.echo, m.sent)
 	}
-	c.hear(m, now)
-	if !c.take(m, now) {
+	c.handleAck(m, now)
+	if !c.receiveData(m, now) {
 		c.reset()
 		return
 	}
-	c.settle(now)
+	c.flushAndSchedule(now)
 }
 
 func (c *Conn) whyReset() error {
@@ -200,9 +200,9 @@ func (c *Conn) whyReset() error {
 	return wasi.ECONNRESET
 }
 
-// take takes a packet's data, and decides when it is acknowledged; false if the program has closed the connection, and nobody will
+// receiveData takes a packet's data, and decides when it is acknowledged; false if the program has closed the connection, and nobody will
 // ever read them.
-func (c *Conn) take(m *packet, now time.Duration) bool {
+func (c *Conn) receiveData(m *packet, now time.Duration) bool {
 	// An answer soon follows most messages, and takes the acknowledgement along.
 	const delay = 40 * time.Millisecond
 	p := piece{m.at, m.data}
@@ -212,7 +212,7 @@ func (c *Conn) take(m *packet, now time.Duration) bool {
 	case len(m.data) == 0 && m.kind != ends:
 	case c.closed && !c.in.over && p.end() > c.in.next && len(m.data) > 0:
 		return false
-	case c.in.take(p, m.kind == ends) && !c.closed && c.in.next-c.in.told < window/4:
+	case c.in.acceptData(p, m.kind == ends) && !c.closed && c.in.next-c.in.told < window/4:
 		c.ackAt = min(c.ackAt, now+delay)
 	default: // the peer misses an acknowledgement, or this end a packet; or no answer can follow
 		c.ackAt = now
@@ -220,20 +220,20 @@ func (c *Conn) take(m *packet, now time.Duration) bool {
 	return true
 }
 
-// settle sends what may leave, and finds out what is to be done later. Each call and each packet ends with it.
-func (c *Conn) settle(now time.Duration) {
+// flushAndSchedule sends what may leave, and finds out what is to be done later. Each call and each packet ends with it.
+func (c *Conn) flushAndSchedule(now time.Duration) {
 	if c.state == open {
 		c.maybeSend()
 	}
 	switch {
 	case c.state != open || c.out.isWaiting():
-		c.expect(now)
+		c.armRetransmit(now)
 	case !c.closed && !(c.out.isHeard() && c.in.over):
-		c.rest()
+		c.armKeepalive()
 	default: // nothing more is wanted of the peer
 		c.askAt = never
 		if c.closed && c.forgetAt == 0 {
-			c.stack.remember(c, now)
+			c.stack.enterTimeWait(c, now)
 		}
 	}
 	c.setAlarm()
@@ -263,8 +263,8 @@ func (c *Conn) sendData(at uint64, data []byte, last bool) uint64 {
 	return at + uint64(len(data))
 }
 
-// greet sends the first packet of an end.
-func (c *Conn) greet() {
+// sendHandshake sends the first packet of an end.
+func (c *Conn) sendHandshake() {
 	if c.state == dialling {
 		c.send(c.family.greeting(), 0, nil)
 	} else {
@@ -279,14 +279,14 @@ func (c *Conn) send(kind kind, at uint64, data []byte) {
 	} else {
 		m.port, m.from = c.local.Port, c.remote.Port
 	}
-	m.has, m.room = c.in.tell()
+	m.has, m.room = c.in.buildAck()
 	m.sent, m.echo = c.stack.p.Elapsed(), c.echo
 	c.ackAt = never
 	c.stack.send(c.remote.Node, m)
 }
 
-// wake does what is due.
-func (c *Conn) wake(now time.Duration) {
+// handleTimer does what is due.
+func (c *Conn) handleTimer(now time.Duration) {
 	if c.askAt <= now && !c.askAgain(now) {
 		c.becomeOver(wasi.ETIMEDOUT)
 		return
@@ -294,7 +294,7 @@ func (c *Conn) wake(now time.Duration) {
 	if c.ackAt <= now {
 		c.send(carries, c.out.next, nil)
 	}
-	c.settle(now)
+	c.flushAndSchedule(now)
 }
 
 func (c *Conn) becomeOpen(took time.Duration) {
@@ -302,7 +302,7 @@ func (c *Conn) becomeOpen(took time.Duration) {
 		c.listener.answering--
 	}
 	c.state = open
-	c.measure(took)
+	c.sampleRTT(took)
 	c.asks, c.tries = false, 0
 }
 
@@ -320,5 +320,5 @@ func (c *Conn) becomeOver(why error) {
 	}
 	c.failure = why
 	c.out.unheard, c.in.early = nil, nil
-	c.stack.forget(c)
+	c.stack.removeConn(c)
 }

@@ -27,11 +27,11 @@ type Response struct {
 // Do sends a request to a node's port, whatever host its URL names, and waits for the response. It sends a request once at most,
 // follows no redirects, and uses a connection again if the server allows.
 func (c *Client) Do(to sim.NodeID, port uint16, r *http.Request, timeout time.Duration) (*Response, error) {
-	request, err := render(r)
+	request, err := encodeRequest(r)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotSent, err)
 	}
-	deadline := c.after(timeout)
+	deadline := c.deadlineAfter(timeout)
 	s, err := c.connection(Addr{to, port}, timeout)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotSent, err)
@@ -50,8 +50,8 @@ func (c *Client) Do(to sim.NodeID, port uint16, r *http.Request, timeout time.Du
 	return response, nil
 }
 
-// render returns a request as it is sent. Its body is read here: net/http would read one of unknown length in a goroutine.
-func render(r *http.Request) ([]byte, error) {
+// encodeRequest returns a request as it is sent. Its body is read here: net/http would read one of unknown length in a goroutine.
+func encodeRequest(r *http.Request) ([]byte, error) {
 	r = r.WithContext(r.Context()) // a copy
 	if r.Body != nil {
 		body, err := io.ReadAll(r.Body)

@@ -30,14 +30,14 @@ type piece struct {
 
 func (p piece) end() uint64 { return p.at + uint64(len(p.data)) }
 
-// take takes what has arrived; false if that brings the stream no further.
-func (in *incoming) take(p piece, last bool) bool {
+// acceptData takes what has arrived; false if that brings the stream no further.
+func (in *incoming) acceptData(p piece, last bool) bool {
 	if last {
 		in.lastSeen, in.end = true, p.end()
 	}
 	before := in.next
 	if p.at > in.next {
-		in.keep(p)
+		in.bufferOutOfOrder(p)
 	} else {
 		in.append(p)
 		for len(in.early) > 0 && in.early[0].at <= in.next {
@@ -62,8 +62,8 @@ func (in *incoming) append(p piece) {
 	in.next = p.end()
 }
 
-// keep keeps what is early, without the parts that are there: packets that are sent again may have other bounds.
-func (in *incoming) keep(p piece) {
+// bufferOutOfOrder keeps what is early, without the parts that are there: packets that are sent again may have other bounds.
+func (in *incoming) bufferOutOfOrder(p piece) {
 	from, _ := slices.BinarySearchFunc(in.early, p.at, func(e piece, at uint64) int {
 		if e.at < at {
 			return -1
@@ -87,11 +87,11 @@ func (in *incoming) keep(p piece) {
 	}
 }
 
-// reach is how far the peer could send now.
-func (in *incoming) reach() uint64 { return in.next + window - uint64(in.unread.Len()) }
+// windowEnd is how far the peer could send now.
+func (in *incoming) windowEnd() uint64 { return in.next + window - uint64(in.unread.Len()) }
 
-// tell returns what a packet that leaves now says of this direction.
-func (in *incoming) tell() (has uint64, room uint32) {
-	in.told, in.limit = in.next, in.reach()
+// buildAck returns what a packet that leaves now says of this direction.
+func (in *incoming) buildAck() (has uint64, room uint32) {
+	in.told, in.limit = in.next, in.windowEnd()
 	return in.next, uint32(in.limit - in.next)
 }

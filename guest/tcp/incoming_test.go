@@ -34,7 +34,7 @@ func TestPartsOfAStreamAreJoined(t *testing.T) {
 				has[i] = true
 			}
 			has[len(stream)] = has[len(stream)] || last
-			require.Equal(t, missing() > before, in.take(piece{uint64(from), stream[from:to]}, last))
+			require.Equal(t, missing() > before, in.acceptData(piece{uint64(from), stream[from:to]}, last))
 			require.Equal(t, uint64(missing()), in.next)
 			require.Equal(t, missing() == len(has), in.over)
 			kept := uint64(0)

@@ -18,10 +18,10 @@ type outgoing struct {
 	ended   bool   // the program writes no more
 }
 
-func (out *outgoing) room() int { return buffer - len(out.unheard) }
+func (out *outgoing) freeSpace() int { return buffer - len(out.unheard) }
 
 func (out *outgoing) write(b []byte) int {
-	b = b[:min(len(b), out.room())]
+	b = b[:min(len(b), out.freeSpace())]
 	if need := len(out.unheard) + len(b); need > cap(out.unheard) {
 		const least = 512 // small messages share an allocation
 		out.unheard = append(make([]byte, 0, max(2*need, least)), out.unheard...)
@@ -39,8 +39,8 @@ func (out *outgoing) isWaiting() bool {
 	return len(out.unheard) > 0 || out.ended && out.acked <= out.written
 }
 
-// hear takes an acknowledgement; true if it lets more leave, or has less to be sent again.
-func (out *outgoing) hear(has, limit uint64) bool {
+// handleAck takes an acknowledgement; true if it lets more leave, or has less to be sent again.
+func (out *outgoing) handleAck(has, limit uint64) bool {
 	news := has > out.acked || limit > out.limit
 	if has > out.acked {
 		out.unheard = out.unheard[min(has-out.acked, uint64(len(out.unheard))):]

@@ -23,12 +23,12 @@ type patience struct {
 	mended   uint64 // up to here, what is missing was lost
 }
 
-// wait is how long to wait for an answer.
-func (p *patience) wait() time.Duration {
+// retransmitTimeout is how long to wait for an answer.
+func (p *patience) retransmitTimeout() time.Duration {
 	return min((p.usual+max(firstWait, 4*p.deviation))<<min(p.tries, 8), lastWait)
 }
 
-func (p *patience) measure(took time.Duration) {
+func (p *patience) sampleRTT(took time.Duration) {
 	if p.usual == 0 {
 		p.usual, p.deviation = took, took/2
 		return
@@ -38,30 +38,30 @@ func (p *patience) measure(took time.Duration) {
 	p.deviation += (max(off, -off) - p.deviation) / 4
 }
 
-// expect has the connection wait for an answer, if it does not yet.
-func (p *patience) expect(now time.Duration) {
+// armRetransmit has the connection wait for an answer, if it does not yet.
+func (p *patience) armRetransmit(now time.Duration) {
 	if !p.asks {
 		p.asks, p.tries, p.since = true, 0, now
-		p.askAt = now + p.wait()
+		p.askAt = now + p.retransmitTimeout()
 	}
 }
 
-// rest has it wait for nothing but a sign of life.
-func (p *patience) rest() {
+// armKeepalive has it wait for nothing but a sign of life.
+func (p *patience) armKeepalive() {
 	p.asks = false
 	if p.tries == 0 {
 		p.askAt = p.since + idle
 	}
 }
 
-// hear takes what a packet says of the other direction.
-func (c *Conn) hear(m *packet, now time.Duration) {
+// handleAck takes what a packet says of the other direction.
+func (c *Conn) handleAck(m *packet, now time.Duration) {
 	out := &c.out
 	missing := out.acked < out.sent
 	if m.has > out.acked {
-		c.measure(now - m.echo)
+		c.sampleRTT(now - m.echo)
 	}
-	news := out.hear(m.has, m.has+uint64(m.room))
+	news := out.handleAck(m.has, m.has+uint64(m.room))
 	if news || !c.asks {
 		c.asks, c.tries = false, 0
 	}
@@ -72,19 +72,19 @@ func (c *Conn) hear(m *packet, now time.Duration) {
 	case news:
 		c.repeated = 0
 		if out.acked < c.mended {
-			c.mend()
+			c.retransmit()
 		}
 	case missing && m.kind == carries && len(m.data) == 0:
 		// The peer gets packets, but not the one that it needs. Three may be overtaken; then it is lost.
 		if c.repeated++; c.repeated == 3 {
 			c.mended = out.sent
-			c.mend()
+			c.retransmit()
 		}
 	}
 }
 
-// mend sends again what the peer needs first.
-func (c *Conn) mend() {
+// retransmit sends again what the peer needs first.
+func (c *Conn) retransmit() {
 	if data, last := c.out.packet(c.out.acked); len(data) > 0 || last {
 		c.sendData(c.out.acked, data, last)
 		c.asks = false
@@ -99,10 +99,10 @@ func (c *Conn) askAgain(now time.Duration) bool {
 	c.tries++
 	c.askAt = now + idle
 	if c.asks {
-		c.askAt = now + c.wait()
+		c.askAt = now + c.retransmitTimeout()
 	}
 	if c.state != open {
-		c.greet()
+		c.sendHandshake()
 		return true
 	}
 	c.out.next, c.mended = c.out.acked, 0

@@ -76,8 +76,8 @@ func (s *Stack) DialBy(f Family, to sim.NodeID, port uint16) *Conn {
 	}
 	c.local.Port = free
 	s.dialled[free] = true
-	c.greet()
-	c.settle(s.p.Elapsed())
+	c.sendHandshake()
+	c.flushAndSchedule(s.p.Elapsed())
 	return c
 }
 
@@ -118,10 +118,10 @@ func (s *Stack) maybeAnswer(from sim.NodeID, m *packet, family Family, c *Conn) 
 		c.answer, c.listener, c.family = s.number, l, family
 		c.local.Port, c.remote = m.port, Addr{from, m.from}
 		c.echo = m.sent
-		c.out.hear(m.has, uint64(m.room))
+		c.out.handleAck(m.has, uint64(m.room))
 		l.answering++
-		c.greet()
-		c.settle(s.p.Elapsed())
+		c.sendHandshake()
+		c.flushAndSchedule(s.p.Elapsed())
 	}
 }
 
@@ -154,7 +154,7 @@ func (s *Stack) Tick() {
 	now := s.p.Elapsed()
 	for at, due := s.Due(); due && at <= now; at, due = s.Due() {
 		if len(s.looped) == 0 {
-			s.alarms[0].wake(now)
+			s.alarms[0].handleTimer(now)
 			continue
 		}
 		arrived := s.looped
@@ -183,11 +183,11 @@ func (s *Stack) freePort() (uint16, bool) {
 	return 0, false
 }
 
-// remember has a connection that is over answer packets for a while: the peer may have missed the last acknowledgement.
-func (s *Stack) remember(c *Conn, now time.Duration) {
+// enterTimeWait has a connection that is over answer packets for a while: the peer may have missed the last acknowledgement.
+func (s *Stack) enterTimeWait(c *Conn, now time.Duration) {
 	const lingers = time.Minute
 	for len(s.lingering) > 0 && s.lingering[0].forgetAt <= now {
-		s.forget(s.lingering[0])
+		s.removeConn(s.lingering[0])
 		s.lingering = s.lingering[1:]
 	}
 	s.releasePort(c)
@@ -195,7 +195,7 @@ func (s *Stack) remember(c *Conn, now time.Duration) {
 	s.lingering = append(s.lingering, c)
 }
 
-func (s *Stack) forget(c *Conn) {
+func (s *Stack) removeConn(c *Conn) {
 	if s.conns[c.key] == c { // a late copy of its first packet may have begun another one
 		delete(s.conns, c.key)
 	}

@@ -21,18 +21,18 @@ type Asserted struct {
 }
 
 func (a Asserted) String() string {
-	return fmt.Sprintf("%s %q: %t at %s", a.Kind, a.Message, a.Holds, a.where())
+	return fmt.Sprintf("%s %q: %t at %s", a.Kind, a.Message, a.Holds, a.location())
 }
 
-func (a Asserted) where() string { return assertions.Hit(a).Where() }
+func (a Asserted) location() string { return assertions.Hit(a).Where() }
 
-// hearAssertions has a node listen to what its program asserts, if it does.
-func hearAssertions(p *guest.Program, o *guest.Options) {
+// emitAssertions has a node listen to what its program asserts, if it does.
+func emitAssertions(p *guest.Program, o *guest.Options) {
 	assertions.Listen(p, o, func(env sim.Env, _ string, hit assertions.Hit) { env.Emit(Asserted(hit)) })
 }
 
-// asserted is the property that an assertion is about.
-func asserted(checks *checkers.Set, kind, message string) *checkers.Property {
+// propertyName is the property that an assertion is about.
+func propertyName(checks *checkers.Set, kind, message string) *checkers.Property {
 	switch kind {
 	case "Unreachable":
 		return checks.Always("not reached: " + message)
@@ -47,7 +47,7 @@ func asserted(checks *checkers.Set, kind, message string) *checkers.Property {
 // expectAssertions has a sweep tell of assertions that no run comes to.
 func expectAssertions(r *harness.Run, known []build.Assertion) {
 	for _, a := range known {
-		asserted(r.Checks, a.Kind, a.Message)
+		propertyName(r.Checks, a.Kind, a.Message)
 	}
 }
 
@@ -58,12 +58,12 @@ func watchAssertions(r *harness.Run) {
 		if !ok {
 			return
 		}
-		p := asserted(r.Checks, a.Kind, a.Message)
+		p := propertyName(r.Checks, a.Kind, a.Message)
 		switch {
 		case a.Holds:
 			p.Hold()
 		case p.Quantifier == checkers.Always:
-			p.Violatef("%s: %s", r.Name(s.Node), a.where())
+			p.Violatef("%s: %s", r.Name(s.Node), a.location())
 		}
 	})
 }

@@ -179,7 +179,7 @@ func (w *World) checkRequest(at string, kind *operation, q Request) error {
 	if err := cmp.Or(errs...); err != nil {
 		return err
 	}
-	if _, err := q.build("host", kind, nemesis.Op{Key: "a", Value: "v1", Arg: "v2"}); err != nil {
+	if _, err := q.buildRequest("host", kind, nemesis.Op{Key: "a", Value: "v1", Arg: "v2"}); err != nil {
 		return w.errorAt(at, "%q is not a valid method and path; for example: PUT /keys/{key}", q.Method+" "+q.Path)
 	}
 	switch {
@@ -221,7 +221,7 @@ func (w *World) checkAnswer(at string, q Request) error {
 func (w *World) checkPlaceholders(path string, used, known []string) error {
 	for _, name := range used {
 		if !slices.Contains(known, name) {
-			return w.errorAt(path, "%s is no placeholder here; use %s (the placeholders are {key}, {value} in writes, and {old} in a cas)",
+			return w.errorAt(path, "%s is not a placeholder here; use %s (the placeholders are {key}, {value} in writes, and {old} in a cas)",
 				name, strings.Join(known, " or "))
 		}
 	}

@@ -69,10 +69,10 @@ func (w *World) addClients(r *harness.Run, contact func(a, b sim.NodeID)) harnes
 				if p.Elapsed() >= r.Plan.Duration {
 					break
 				}
-				c.do(op, r.Plan.Duration)
+				c.runOperation(op, r.Plan.Duration)
 			}
 			c.waitFor(r.Plan.Duration)
-			c.finish(number, ops)
+			c.runFinalOperations(number, ops)
 		})
 	})
 	return harness.Progress{
@@ -101,7 +101,7 @@ func (c *client) describeResponses() string {
 	var list []string
 	for i, told := range c.told {
 		if id := sim.NodeID(i + 1); told != "" && (!c.probing || id == c.server) {
-			list = append(list, fmt.Sprintf("from %s it gets %s", c.run.Name(id), excerpt(told)))
+			list = append(list, fmt.Sprintf("%s responds with %s", c.run.Name(id), excerpt(told)))
 		}
 	}
 	return cmp.Or(strings.Join(list, "; "), "it has no response yet")
@@ -113,9 +113,9 @@ func (c *client) waitFor(t time.Duration) {
 	}
 }
 
-// finish does one operation of each kind until it succeeds, and then reads each key that the client has used: what was lost shows
+// runFinalOperations does one operation of each kind until it succeeds, and then reads each key that the client has used: what was lost shows
 // there.
-func (c *client) finish(number int, ops []nemesis.Op) {
+func (c *client) runFinalOperations(number int, ops []nemesis.Op) {
 	key := "a"
 	if len(ops) > 0 {
 		key = ops[0].Key
@@ -126,7 +126,7 @@ func (c *client) finish(number int, ops []nemesis.Op) {
 		return nemesis.Op{Client: number, Kind: kind, Key: key, Value: fmt.Sprintf("v%d", last), Arg: "nothing"}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(c.world.Clients.Operations)) {
-		for !c.do(newOp(kind), forGood) {
+		for !c.runOperation(newOp(kind), forGood) {
 			c.moveOn() // a server that stays cut off may take each write, and never learn what became of it
 		}
 	}
@@ -138,7 +138,7 @@ func (c *client) finish(number int, ops []nemesis.Op) {
 		for _, op := range ops {
 			if !seen[op.Key] {
 				seen[op.Key] = true
-				c.do(nemesis.Op{Client: number, Kind: kind.Kind, Key: op.Key}, forGood)
+				c.runOperation(nemesis.Op{Client: number, Kind: kind.Kind, Key: op.Key}, forGood)
 			}
 		}
 	}
@@ -154,7 +154,7 @@ func (c *client) probeDeadEnds(newOp func(kind string) nemesis.Op) {
 		for _, kind := range slices.Sorted(maps.Keys(c.world.Clients.Operations)) {
 			for c.deadEnds[route{c.server, kind}] {
 				c.Sleep(time.Second)
-				c.do(newOp(kind), 0)
+				c.runOperation(newOp(kind), 0)
 			}
 		}
 	}
@@ -166,8 +166,8 @@ const forGood = time.Duration(1<<63 - 1)
 // pause is how long a client waits before it asks the next server.
 const pause = 50 * time.Millisecond
 
-// do does one operation, and reports whether it succeeded. It is asked for again only if it had no effect, or can have none.
-func (c *client) do(op nemesis.Op, until time.Duration) bool {
+// runOperation does one operation, and reports whether it succeeded. It is asked for again only if it had no effect, or can have none.
+func (c *client) runOperation(op nemesis.Op, until time.Duration) bool {
 	kind := c.world.Clients.model().operation(op.Kind)
 	o := c.p.Op(kind.input(op))
 	for {
@@ -210,7 +210,7 @@ const (
 // sendRequest makes one attempt at an operation, and interprets the response.
 func (c *client) sendRequest(kind *operation, op nemesis.Op) (answer, effect) {
 	request := c.world.Clients.Operations[op.Kind]
-	r, err := request.build(c.world.Nodes[c.server-1].Name, kind, op)
+	r, err := request.buildRequest(c.world.Nodes[c.server-1].Name, kind, op)
 	if err != nil {
 		panic(fmt.Sprintf("world: %s: %v", op.Kind, err)) // Check has built one
 	}
@@ -233,7 +233,7 @@ func (c *client) sendRequest(kind *operation, op nemesis.Op) (answer, effect) {
 	case status >= 200 && status < 300 && !kind.reads:
 		return answer{found: true}, done
 	case status >= 200 && status < 300:
-		a, err := request.parse(kind, op.Key, body)
+		a, err := request.parseResponse(kind, op.Key, body)
 		if err != nil {
 			c.run.Abort(c.world.errorAt("clients.operations."+op.Kind+".answer", "the response to %s %s was %d %s, which %v; "+
 				`say where the value is, for example: answer: {json: value}, or answer: {regexp: 'value=(\w*)'}`,

@@ -74,7 +74,7 @@ var models = []model{
 		{
 			OpKind: nemesis.OpKind{Kind: "append", Weight: 3, Key: true, Value: true},
 			input: func(op nemesis.Op) any {
-				return checkers.Txn{checkers.ListAppend{Key: op.Key, Element: number(op.Value)}}
+				return checkers.Txn{checkers.ListAppend{Key: op.Key, Element: parseNumber(op.Value)}}
 			},
 		}, {
 			OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, reads: true, finds: true, fits: fitsElements,
@@ -82,7 +82,7 @@ var models = []model{
 			output: func(op nemesis.Op, a answer) any {
 				read := checkers.ListRead{Key: op.Key}
 				for _, element := range elements(a.text) {
-					read.List = append(read.List, number(element))
+					read.List = append(read.List, parseNumber(element))
 				}
 				return checkers.Txn{read}
 			},
@@ -109,7 +109,7 @@ var models = []model{
 		}, {
 			OpKind: nemesis.OpKind{Kind: "read", Weight: 2, Key: true}, reads: true, finds: true, fits: fitsNumber,
 			input:  func(op nemesis.Op) any { return checkers.Total{Key: op.Key} },
-			output: func(_ nemesis.Op, a answer) any { return checkers.Sum(number(cmp.Or(a.text, "0"))) },
+			output: func(_ nemesis.Op, a answer) any { return checkers.Sum(parseNumber(cmp.Or(a.text, "0"))) },
 		},
 	}},
 }
@@ -146,8 +146,8 @@ var word = regexp.MustCompile(`[^\s,"\[\]]+`)
 
 func elements(text string) []string { return word.FindAllString(text, -1) }
 
-// number is that of a value: values of plans are v1, v2 and so on. What is none was never written.
-func number(value string) int {
+// parseNumber is that of a value: values of plans are v1, v2 and so on. What is none was never written.
+func parseNumber(value string) int {
 	n, err := strconv.Atoi(strings.TrimPrefix(value, "v"))
 	if err != nil {
 		return -1

@@ -21,8 +21,8 @@ func (p Printed) FactName() string { return cmp.Or(p.Fact, "Printed") }
 
 func (p Printed) String() string { return p.Line }
 
-// line states what a program has printed, if that means something: once for each fact that its rules name.
-func (w *World) line(env sim.Env, line string) {
+// handleOutputLine states what a program has printed, if that means something: once for each fact that its rules name.
+func (w *World) handleOutputLine(env sim.Env, line string) {
 	for _, fact := range w.factsOf(line) {
 		env.Emit(Printed{fact, line})
 	}

@@ -41,9 +41,9 @@ func (l *panicLog) add(line string) {
 	}
 }
 
-// take empties the log, and returns the panic that a program has ended with, or nil. The runtime exits with 2, but so does package
+// takePanic empties the log, and returns the panic that a program has ended with, or nil. The runtime exits with 2, but so does package
 // flag, and a program may log the word: a panic is followed by a stack, or by nothing if GOTRACEBACK is none.
-func (l *panicLog) take(end guest.Ended) *panicked {
+func (l *panicLog) takePanic(end guest.Ended) *panicked {
 	lines := l.lines
 	l.lines = nil
 	switch {

@@ -54,7 +54,7 @@ func watchPrograms(r *harness.Run, lives []life, rules *outputRules) harness.Pro
 			noPanic.Hold()
 		case guest.Ended:
 			l.runs, l.last = false, f
-			l.last.Why = cmp.Or(f.Why, l.said, "it said nothing")
+			l.last.Why = cmp.Or(f.Why, l.said, "it printed nothing")
 			l.said = ""
 			l.ends++
 			r.Contents.Add("programs ended", 1)
@@ -62,7 +62,7 @@ func watchPrograms(r *harness.Run, lives []life, rules *outputRules) harness.Pro
 				r.Diagnose(harness.Diagnosis{Symptom: f.Exhausted})
 			}
 			limits.Check(f.Exhausted == "", func() string { return fmt.Sprintf("%s: %s", r.Name(s.Node), f.Why) })
-			if p := l.panics.take(f); p != nil {
+			if p := l.panics.takePanic(f); p != nil {
 				rules.checkPanic(s.Node, p, noPanic)
 			}
 		}
@@ -111,7 +111,7 @@ func awaitPrograms(r *harness.Run, lives []life) harness.Progress {
 			for _, id := range r.Core() {
 				if l := &lives[id-1]; !runs(id) {
 					r.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf("exit code %d: %s", l.last.Code, symptomOf(l.last.Why))})
-					return fmt.Sprintf("%s's program has ended %d times, last with code %d: %s\ncommand line: %s",
+					return fmt.Sprintf("%s's program exited %d times, most recently with code %d: %s\ncommand line: %s",
 						r.Name(id), l.ends, l.last.Code, l.last.Why, l.command)
 				}
 			}

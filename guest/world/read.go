@@ -55,9 +55,9 @@ func (w *World) errorAt(path, format string, args ...any) error {
 	return fmt.Errorf("%s: %w", w.Name, err)
 }
 
-// validated returns a node with its aliases expanded, if it has the form. Read has checked that already, but the UnmarshalYAML
+// validateNode returns a node with its aliases expanded, if it has the form. Read has checked that already, but the UnmarshalYAML
 // methods may be called without it.
-func validated(n *yaml.Node, f form) (*yaml.Node, error) {
+func validateNode(n *yaml.Node, f form) (*yaml.Node, error) {
 	n, err := yamlform.Expand(n)
 	if err == nil {
 		_, err = f.Validate(n)
@@ -130,7 +130,7 @@ const mostNodes = 255
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (l *Nodes) UnmarshalYAML(n *yaml.Node) error {
-	n, err := validated(n, nodesForm())
+	n, err := validateNode(n, nodesForm())
 	if err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ type Maelstrom struct{ maelstrom.Test }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (m *Maelstrom) UnmarshalYAML(n *yaml.Node) error {
-	n, err := validated(n, maelstromForm())
+	n, err := validateNode(n, maelstromForm())
 	switch {
 	case err != nil:
 		return err
@@ -177,7 +177,7 @@ type Statuses []int
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (s *Statuses) UnmarshalYAML(n *yaml.Node) error {
-	n, err := validated(n, statusesForm())
+	n, err := validateNode(n, statusesForm())
 	if err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ type PanicRules []PanicRule
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (p *PanicRules) UnmarshalYAML(n *yaml.Node) error {
-	n, err := validated(n, panicsForm())
+	n, err := validateNode(n, panicsForm())
 	if err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func decodeOneOrMany[T any](n *yaml.Node, list *[]T) error {
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (r *Request) UnmarshalYAML(n *yaml.Node) error {
-	n, err := validated(n, requestForm())
+	n, err := validateNode(n, requestForm())
 	if err != nil {
 		return err
 	}

@@ -111,20 +111,20 @@ var senseless = map[string]string{
 	head + "output: [{match: x, one_node: y}]":                            "line 3: output[0].one_node: match needs a group",
 	head + "output: [{match: x, fact: a b}]":                              `line 3: output[0].fact: "a b" is not an identifier`,
 	head + "output: [{match: x, role: emitter}]":                          `line 3: output[0].role: "emitter" is reserved`,
-	head + "maelstrom: raft":                                              `line 3: maelstrom.workload: there is no workload "raft": there are broadcast, echo,`,
-	head + "maelstrom:\n  workload: txn-list-append\n  consistency: good": `line 5: maelstrom.consistency: there is no consistency "good"`,
+	head + "maelstrom: raft":                                              `line 3: maelstrom.workload: unknown workload "raft"; the choices are: broadcast, echo,`,
+	head + "maelstrom:\n  workload: txn-list-append\n  consistency: good": `line 5: maelstrom.consistency: unknown consistency "good"`,
 
 	head + "clients: {operations: {get: GET /x}}":                                "line 3: clients.port: missing",
 	clients + "    take: GET /x":                                                 "line 6: clients.operations.take: the model keys has no such operation; its operations are: get, put,",
-	clients + "    get: GET /keys/{id}":                                          "line 6: clients.operations.get: {id} is no placeholder here; use {key} (the placeholders are {key}, {value}",
-	clients + "    get: GET /{key}/{value}":                                      "line 6: clients.operations.get: {value} is no placeholder here",
+	clients + "    get: GET /keys/{id}":                                          "line 6: clients.operations.get: {id} is not a placeholder here; use {key} (the placeholders are {key}, {value}",
+	clients + "    get: GET /{key}/{value}":                                      "line 6: clients.operations.get: {value} is not a placeholder here",
 	clients + "    get: GET /%zz":                                                `line 6: clients.operations.get: "GET /%zz" is not a valid method and path`,
 	clients + "    cas: PUT /{key}":                                              "line 6: clients.operations.cas: the request never sends {old}",
 	clients + "    get: GET /keys/:key\n    put: PUT /{key}":                     "line 6: clients.operations.get: other operations use {key}, and this one does not",
-	clients + "    put:\n      request: PUT /\n      body: '{\"v\": \"{val}\"}'": "line 8: clients.operations.put.body: {val} is no placeholder here; use {key} or {value}",
+	clients + "    put:\n      request: PUT /\n      body: '{\"v\": \"{val}\"}'": "line 8: clients.operations.put.body: {val} is not a placeholder here; use {key} or {value}",
 	clients + "    put: {request: PUT /, body: x}":                               "line 6: clients.operations.put.body: the request never sends {value}",
-	clients + "    put: {request: PUT /, header: {Key: '{k}'}}":                  "line 6: clients.operations.put.header.Key: {k} is no placeholder here",
-	clients + "    get: {request: GET /, answer: 'v={v}'}":                       "line 6: clients.operations.get.answer: {v} is no placeholder here",
+	clients + "    put: {request: PUT /, header: {Key: '{k}'}}":                  "line 6: clients.operations.put.header.Key: {k} is not a placeholder here",
+	clients + "    get: {request: GET /, answer: 'v={v}'}":                       "line 6: clients.operations.get.answer: {v} is not a placeholder here",
 	clients + "    get: {request: GET /, answer: value}":                         "line 6: clients.operations.get.answer: must contain {value} once",
 	clients + "    get: {request: GET /, answer: {regexp: v}}":                   "line 6: clients.operations.get.answer.regexp: needs a group",
 	clients + "    get: {request: GET /, answer: {json: v, regexp: (v)}}":        "line 6: clients.operations.get.answer: needs exactly one of json and regexp",
@@ -243,7 +243,7 @@ func TestWithoutIsObeyedByFaultsThatNeverEnd(t *testing.T) {
 	for _, without := range [][]string{{"crash", "pause"}, {"crash", "pause", "isolate", "partition", "clog", "clock_drift", "clock_jump"}} {
 		w := &World{Name: "x", Program: "-", Nodes: Count(3), Faults: Faults{Without: without}}
 		for seed := range uint64(100) {
-			for _, e := range w.space().Draw(seed + 1).Faults {
+			for _, e := range w.faultSpace().Draw(seed + 1).Faults {
 				require.NotContains(t, without, nemesis.KindName(e.Fault))
 			}
 		}
@@ -332,7 +332,7 @@ func FuzzReadNeverPanics(f *testing.F) {
 		if err := w.decode(data); err != nil {
 			require.NotContains(t, err.Error(), "yaml: ")
 		} else if w.Check() == nil {
-			w.space().Draw(1)
+			w.faultSpace().Draw(1)
 		}
 	})
 }

@@ -36,7 +36,7 @@ func (c *client) followRedirects(r *http.Request, reads bool) (*tcp.Response, er
 		if hops == mostRedirects {
 			return nil, &deadEnd{location, from, fmt.Errorf("still redirected after %d redirects", hops)}
 		}
-		if r, at, err = c.world.redirect(r, at, location, response.Status); err != nil {
+		if r, at, err = c.world.followRedirect(r, at, location, response.Status); err != nil {
 			return nil, &deadEnd{location, sim.Nobody, err}
 		}
 		if response, err = c.Do(at.Node, at.Port, r, c.timeout); errors.Is(err, tcp.ErrNotSent) {
@@ -63,14 +63,14 @@ func isRedirect(response *tcp.Response, method string, reads bool) bool {
 	return response.Status == http.StatusSeeOther && reads
 }
 
-// redirect returns the request to send next, and its destination.
-func (w *World) redirect(r *http.Request, at tcp.Addr, location string, status int) (*http.Request, tcp.Addr, error) {
+// followRedirect returns the request to send next, and its destination.
+func (w *World) followRedirect(r *http.Request, at tcp.Addr, location string, status int) (*http.Request, tcp.Addr, error) {
 	target, err := r.URL.Parse(location)
 	if err != nil || target.Scheme != "http" {
 		return nil, at, errors.New("not an http URL")
 	}
 	if target.Host != r.URL.Host { // the first request names no port, so its own host stands for the same address
-		if at, err = w.resolve(target); err != nil {
+		if at, err = w.resolveNode(target); err != nil {
 			return nil, at, err
 		}
 	}
@@ -84,8 +84,8 @@ func (w *World) redirect(r *http.Request, at tcp.Addr, location string, status i
 	return next, at, nil
 }
 
-// resolve finds the node that a URL names, by name or by address.
-func (w *World) resolve(target *url.URL) (tcp.Addr, error) {
+// resolveNode finds the node that a URL names, by name or by address.
+func (w *World) resolveNode(target *url.URL) (tcp.Addr, error) {
 	port := uint64(80)
 	if target.Port() != "" {
 		var err error

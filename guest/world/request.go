@@ -17,8 +17,8 @@ import (
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
-// build fills in the placeholders of an operation's request.
-func (q Request) build(host string, kind *operation, op nemesis.Op) (*http.Request, error) {
+// buildRequest fills in the placeholders of an operation's request.
+func (q Request) buildRequest(host string, kind *operation, op nemesis.Op) (*http.Request, error) {
 	fill := strings.NewReplacer("{key}", op.Key, "{value}", op.Value, "{old}", op.Arg)
 	inPath := strings.NewReplacer("{key}", url.PathEscape(op.Key), "{value}", url.QueryEscape(op.Value), "{old}", url.QueryEscape(op.Arg))
 	body := q.Body
@@ -51,9 +51,9 @@ func (c Clients) hasKeys() bool {
 
 func (e Extract) isSet() bool { return e.JSON != "" || e.Regexp.Regexp != nil }
 
-// parse finds the value in the body of a successful read. Clients never write an empty value, so that means absent. An error
+// parseResponse finds the value in the body of a successful read. Clients never write an empty value, so that means absent. An error
 // completes the sentence "the body …".
-func (q Request) parse(kind *operation, key, body string) (answer, error) {
+func (q Request) parseResponse(kind *operation, key, body string) (answer, error) {
 	text, err := strings.TrimSpace(body), error(nil)
 	switch {
 	case text == "":

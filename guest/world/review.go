@@ -50,8 +50,8 @@ func (w *World) watchContacts(r *harness.Run) func(a, b sim.NodeID) {
 	}
 }
 
-// review is the scenario's Review. nodes are the options of the nodes.
-func (w *World) review(t *harness.Tally, nodes []guest.Options) []harness.Remark {
+// reviewSweep is the scenario's Review. nodes are the options of the nodes.
+func (w *World) reviewSweep(t *harness.Tally, nodes []guest.Options) []harness.Remark {
 	never := t.Uncovered()
 	// Runs that stop at a violation may stop before anything has happened.
 	if t.Valid == 0 {
@@ -93,7 +93,7 @@ func (w *World) reviewRules(t *harness.Tally, never []string) (remarks []harness
 		if slices.Contains(never, ruleMatches(i, l)) {
 			at := fmt.Sprintf("output[%d]", i)
 			remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: at + " never matched",
-				Detail: fmt.Sprintf("%s: no line of output matched %s, so the rule checked nothing", w.place(at), l.Match)})
+				Detail: fmt.Sprintf("%s: no line of output matched %s, so the rule checked nothing", w.describeField(at), l.Match)})
 		}
 	}
 	return remarks
@@ -110,7 +110,7 @@ func (w *World) reviewClients(t *harness.Tally, never []string) (remarks []harne
 			return used && is(o)
 		})
 	}
-	at := w.place("clients.operations")
+	at := w.describeField("clients.operations")
 	if !has(func(o operation) bool { return !o.reads && !o.finds }) { // a delete or a cas needs something to be there
 		remarks = append(remarks, harness.Remark{Fails: true, Summary: "nothing was written",
 			Detail: at + ": no operation stores a value, so the history checks nothing; add a put, an append or an add"})
@@ -134,8 +134,8 @@ func (w *World) commandLine(args []string) string {
 	return joinWords(args)
 }
 
-// place names a field, with its line if the world was read from a file.
-func (w *World) place(path string) string {
+// describeField names a field, with its line if the world was read from a file.
+func (w *World) describeField(path string) string {
 	if w.lines == nil {
 		return path
 	}

@@ -28,7 +28,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		return nil, err
 	}
 	w = w.withMaelstromNames()
-	nodes, err := w.options()
+	nodes, err := w.nodeOptions()
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		}
 	}
 	inputs := w.newDigest()
-	program, known, err := w.open(ctx, "program", w.Program, inputs, progress)
+	program, known, err := w.openProgram(ctx, "program", w.Program, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
@@ -47,22 +47,22 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		return nil, err
 	}
 	for i := range nodes {
-		hearAssertions(program, &nodes[i])
+		emitAssertions(program, &nodes[i])
 	}
 	s := &harness.Scenario{
 		Name: w.Name, Doc: fmt.Sprintf("%d nodes of %s", len(w.Nodes), w.Program),
-		Space: w.space(), Tail: tail, Names: w.maelstromNames(), Digest: inputs.finish(nodes),
+		Space: w.faultSpace(), Tail: tail, Names: w.maelstromNames(), Digest: inputs.finish(nodes),
 		Facts: []string{"Started", "Ended"}, Memory: shared, Tripwires: w.tripwires(),
-		Review: func(t *harness.Tally) []harness.Remark { return w.review(t, nodes) },
+		Review: func(t *harness.Tally) []harness.Remark { return w.reviewSweep(t, nodes) },
 		Build: func(r *harness.Run) {
 			expectAssertions(r, known)
 			watchAssertions(r)
-			running := w.build(r, program, nodes)
+			running := w.buildRun(r, program, nodes)
 			addWorkload(r, running)
 		},
 		Fits: func(p nemesis.Plan) error {
 			if p.Nodes != len(w.Nodes) {
-				return fmt.Errorf("nodes: %d, but the world has %d", p.Nodes, len(w.Nodes))
+				return fmt.Errorf("nodes: %d, but the spec has %d", p.Nodes, len(w.Nodes))
 			}
 			return nil
 		},
@@ -82,8 +82,8 @@ const shared = 1 << 30
 // tail is the quiet time in which clients ask for the last time.
 const tail = 10 * time.Second
 
-// open compiles a program, unless it is compiled, and reads it. If it compiles it, it knows what the program asserts.
-func (w *World) open(ctx context.Context, field, program string, inputs digest, progress io.Writer) (*guest.Program, []build.Assertion, error) {
+// openProgram compiles a program, unless it is compiled, and reads it. If it compiles it, it knows what the program asserts.
+func (w *World) openProgram(ctx context.Context, field, program string, inputs digest, progress io.Writer) (*guest.Program, []build.Assertion, error) {
 	var known []build.Assertion
 	file := program
 	if !filepath.IsAbs(file) {
@@ -113,8 +113,8 @@ func programName(program string) string { return strings.TrimSuffix(filepath.Bas
 // Cache is the folder that keeps programs compiled for this machine's processor.
 func Cache() string { return cache.Cache{Dir: cache.Dir()}.Path(cache.MachineCode) }
 
-// options are what each node's program sees.
-func (w *World) options() ([]guest.Options, error) {
+// nodeOptions are what each node's program sees.
+func (w *World) nodeOptions() ([]guest.Options, error) {
 	given := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(w.Files)) {
 		text, err := os.ReadFile(filepath.Join(w.Folder, w.Files[name]))
@@ -156,8 +156,8 @@ const (
 	leastFaultTime   = 4 * time.Microsecond // faults that never end are drawn in its last quarter
 )
 
-// space has the faults that a program on real machines must survive: also those of disks that lose what was not synced.
-func (w *World) space() nemesis.Space {
+// faultSpace has the faults that a program on real machines must survive: also those of disks that lose what was not synced.
+func (w *World) faultSpace() nemesis.Space {
 	s := nemesis.DefaultSpace(w.Name)
 	s.Nodes = nemesis.Range[int]{Min: len(w.Nodes), Max: len(w.Nodes)}
 	lasts := cmp.Or(w.Faults.Time, defaultFaultTime)
@@ -204,8 +204,8 @@ func (w *World) space() nemesis.Space {
 	return s
 }
 
-// build adds the programs and their clients to a run, and returns the wait for all programs to run.
-func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Options) (running harness.Progress) {
+// buildRun adds the programs and their clients to a run, and returns the wait for all programs to run.
+func (w *World) buildRun(r *harness.Run, program *guest.Program, nodes []guest.Options) (running harness.Progress) {
 	var cluster *maelstrom.Cluster
 	if w.Maelstrom.Workload != "" {
 		cluster = w.Maelstrom.Cluster(r, names(w.Nodes, func(n Node) string { return n.Name }))
@@ -221,7 +221,7 @@ func (w *World) build(r *harness.Run, program *guest.Program, nodes []guest.Opti
 			if cluster != nil {
 				cluster.Hear(i, line)
 			}
-			w.line(env, line)
+			w.handleOutputLine(env, line)
 		}
 		if cluster != nil {
 			o.Console = cluster.Console(i)

@@ -19,18 +19,18 @@ func init() {
 		Usual:  nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: 500 * time.Millisecond, Max: 5 * time.Second}},
 		Fields: func(f *Stop, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw:   func(f *Stop, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Target = d.Target() },
-		Strike: Stop.strike,
+		Strike: Stop.inject,
 		Late:   true,
 	})
 }
 
 func (f Stop) String() string { return fmt.Sprintf("Stop{%s}", f.Target) }
 
-func (f Stop) strike(on *nemesis.Scene, id sim.NodeID, _ time.Duration) (heal func()) {
+func (f Stop) inject(on *nemesis.Scene, id sim.NodeID, _ time.Duration) (heal func()) {
 	const sigterm = 15
 	on.Struck(f)
 	told, healed := false, false
-	tell(on.World, id, func(env sim.Env) {
+	runOnNode(on.World, id, func(env sim.Env) {
 		if !healed {
 			told = true
 			guest.Signal(env, sigterm)
@@ -39,14 +39,14 @@ func (f Stop) strike(on *nemesis.Scene, id sim.NodeID, _ time.Duration) (heal fu
 	return on.Healing(f, func() {
 		healed = true // a node that was paused all the while does not stop: it would, after its start, and for good
 		if told {
-			tell(on.World, id, guest.Start)
+			runOnNode(on.World, id, guest.Start)
 		}
 	})
 }
 
-// tell has a node do something, as soon as it is not busy or paused. A crash makes it pointless.
-func tell(w *sim.World, id sim.NodeID, what func(env sim.Env)) {
+// runOnNode has a node do something, as soon as it is not busy or paused. A crash makes it pointless.
+func runOnNode(w *sim.World, id sim.NodeID, what func(env sim.Env)) {
 	if w.Up(id) && !w.Do(id, what) {
-		w.At(w.Now().Add(time.Millisecond), func() { tell(w, id, what) })
+		w.At(w.Now().Add(time.Millisecond), func() { runOnNode(w, id, what) })
 	}
 }

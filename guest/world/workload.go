@@ -27,7 +27,7 @@ func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Wri
 	if w.Workload.Program == "" {
 		return func(*harness.Run, harness.Progress) {}, nil
 	}
-	program, known, err := w.open(ctx, "workload.program", w.Workload.Program, inputs, progress)
+	program, known, err := w.openProgram(ctx, "workload.program", w.Workload.Program, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Wri
 	for _, name := range slices.Sorted(maps.Keys(w.Workload.Env)) {
 		o.Env = append(o.Env, name+"="+w.Workload.Env[name])
 	}
-	hearAssertions(program, &o)
+	emitAssertions(program, &o)
 	return func(r *harness.Run, running harness.Progress) {
 		expectAssertions(r, known)
 		r.Liveness("the workload ends", withCause(running, w.addWorkload(r, program, o)))
@@ -55,7 +55,7 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 	o.Line = func(env sim.Env, line string) {
 		said = line
 		panics.add(line)
-		w.line(env, line)
+		w.handleOutputLine(env, line)
 	}
 	id := r.AddBystander(program.Nodes(o))
 	content := r.Checks.Always("the workload gets right answers")
@@ -68,11 +68,11 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 		content.Check(end.Code == 0, func() string {
 			why := cmp.Or(end.Why, said)
 			d := harness.Diagnosis{Symptom: symptomOf(why)}
-			if p := panics.take(end); p != nil {
+			if p := panics.takePanic(end); p != nil {
 				why, d = p.message, p.diagnosis()
 			}
 			r.Diagnose(d)
-			return fmt.Sprintf("it ended with code %d, and said: %s", end.Code, why)
+			return fmt.Sprintf("it exited with code %d after printing: %s", end.Code, why)
 		})
 	})
 	return harness.Progress{
@@ -80,7 +80,7 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 		Await:  func() (uint64, bool) { return 0, ended },
 		Waiting: func() string {
 			r.Diagnose(harness.Diagnosis{Symptom: symptomOf(said)})
-			return "the last that it said: " + said
+			return "its last output: " + said
 		},
 	}
 }

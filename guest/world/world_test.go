@@ -37,7 +37,7 @@ nodes:
 `), 0o644))
 	w, err := Read(filepath.Join(folder, "seedbed.yaml"))
 	require.NoError(t, err)
-	nodes, err := w.options()
+	nodes, err := w.nodeOptions()
 	require.NoError(t, err)
 	require.Len(t, nodes, 2)
 	assert.Equal(t, []string{"kv", "-id", "first", "-at", "10.0.0.1:80", "-new", "a b"}, nodes[0].Args)
@@ -149,13 +149,13 @@ func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
 		return serve(store{}, 1, nil)(id)
 	})
 	assert.Equal(t, checkers.Valid, result.Verdict, result.Detail)
-	assert.Contains(t, runWithoutFaults(w, fails).Detail, "is not served: from n1 it gets 500; from n2 it gets 500")
+	assert.Contains(t, runWithoutFaults(w, fails).Detail, "is not served: n1 responds with 500; n2 responds with 500")
 }
 
 // scenarioOfServers has servers in Go in place of the world's program, and no faults.
 func scenarioOfServers(w *World, servers func(sim.NodeID) sim.Node) *harness.Scenario {
 	m := w.Clients.model()
-	s := &harness.Scenario{Name: w.Name, Space: w.space(), Tail: tail, Linear: m.linear, Judge: m.judge, Build: func(r *harness.Run) {
+	s := &harness.Scenario{Name: w.Name, Space: w.faultSpace(), Tail: tail, Linear: m.linear, Judge: m.judge, Build: func(r *harness.Run) {
 		r.AddServers(servers)
 		served := w.addClients(r, w.watchContacts(r))
 		served.Budget = time.Minute
@@ -172,16 +172,16 @@ func runWithoutFaults(w *World, servers func(sim.NodeID) sim.Node) harness.Resul
 
 func TestFaultsThatOutlastTheOthersCanBeLeftOut(t *testing.T) {
 	w := &World{Name: "x", Program: "-", Nodes: Count(3)}
-	assert.NotZero(t, w.space().Budget)
+	assert.NotZero(t, w.faultSpace().Budget)
 	w.Faults.AllEnd = true
-	assert.Zero(t, w.space().Budget)
+	assert.Zero(t, w.faultSpace().Budget)
 }
 
 func TestAClusterHasAllOfItsCalm(t *testing.T) {
 	w := &World{Name: "calm", Nodes: make([]Node, 3)}
 	w.Faults.Calm, w.Faults.Time = 30*time.Second, 5*time.Second
 	for seed := range uint64(20) {
-		p := w.space().Draw(seed + 1)
+		p := w.faultSpace().Draw(seed + 1)
 		require.Equal(t, 35*time.Second, p.Duration)
 		require.NotEmpty(t, p.Faults)
 		require.GreaterOrEqual(t, p.Faults[0].At, 30*time.Second)
@@ -205,9 +205,9 @@ func TestNobodyLeadsWithoutAMajority(t *testing.T) {
 // The wait for all programs makes progress as long as one comes up, so that for the workload ends before it.
 func TestWhoWaitsInVainIsToldOfAProgramThatDoesNotRun(t *testing.T) {
 	for want, args := range map[string]Words{
-		`\): n2's program has ended \d+ times, last with code 2: panic: .*index out of range.*; the last that it said: I lead\ncommand line: leader$`: nil,
-		`\): n2's program has ended \d+ times, last with code 1: .*cannot lead; the last that it said: I lead\ncommand line: leader fails$`:           {"fails"},
-		`\): the last that it said: I lead$`: {"alone"},
+		`\): n2's program exited \d+ times, most recently with code 2: panic: .*index out of range.*; its last output: I lead\ncommand line: leader$`: nil,
+		`\): n2's program exited \d+ times, most recently with code 1: .*cannot lead; its last output: I lead\ncommand line: leader fails$`:           {"fails"},
+		`\): its last output: I lead$`: {"alone"},
 	} {
 		w := &World{Name: "down", Folder: "testdata/leader", Program: ".", Recovery: 10 * time.Second, AllowPanics: PanicRules{{}}}
 		w.Nodes, w.Workload = []Node{{Name: "n1", Args: Words{"alone"}}, {Name: "n2", Args: args}}, Workload{Program: ".", Args: Words{"alone"}}
@@ -230,11 +230,11 @@ func TestWhatBelongsToOneNode(t *testing.T) {
 		{"n1 leads term 1", "n2 stands for term 1"}: checkers.Invalid,
 		{"n1 leads term 1", "n2 hears of term 1"}:   checkers.Valid,
 	} {
-		s := &harness.Scenario{Name: "x", Space: w.space(), Tail: tail, Build: func(r *harness.Run) {
+		s := &harness.Scenario{Name: "x", Space: w.faultSpace(), Tail: tail, Build: func(r *harness.Run) {
 			r.AddServers(func(id sim.NodeID) sim.Node {
 				return sim.Spawn(func(p *sim.Proc) {
 					for range 2 { // a node may repeat itself
-						w.line(p, said[id-1])
+						w.handleOutputLine(p, said[id-1])
 					}
 				})
 			})
@@ -262,7 +262,7 @@ func TestAClientInGo(t *testing.T) {
 			c.Sleep(time.Second)
 		}
 	}
-	s := &harness.Scenario{Name: "go", Space: w.space(), Tail: tail, Linear: checkers.KVModel, Build: func(r *harness.Run) {
+	s := &harness.Scenario{Name: "go", Space: w.faultSpace(), Tail: tail, Linear: checkers.KVModel, Build: func(r *harness.Run) {
 		r.AddServers(serve(store{}, 1, nil))
 		served := w.addClients(r, w.watchContacts(r))
 		served.Budget = time.Minute

@@ -165,7 +165,7 @@ func (s *source) formatPut(r route) string {
 }
 
 func (s *source) formatGet(r route) string {
-	if r.handler[`"value":`] || s.words[`"value"`] && hasAny(r.handler, "Encode", "Marshal", "JSON") {
+	if r.handler[`"value":`] || s.words[`"value"`] && hasAny(r.handler, "Encode", "JSON", `"application/json"`) {
 		return fmt.Sprintf(`{request: 'GET %s', answer: {json: value}}`, r.keyPath())
 	}
 	return "GET " + r.keyPath()

@@ -88,7 +88,7 @@ func loadModule(dir string) (*module, error) {
 	if m.goMod == os.DevNull || m.goMod == "" {
 		m.goMod = ""
 		if files, _ := fs.Glob(os.DirFS(dir), "*.go"); len(files) > 0 {
-			return nil, fmt.Errorf("%s is in no module; run \"go mod init\" there first", filepath.Join(dir, files[0]))
+			return nil, fmt.Errorf("%s is not in a Go module; run \"go mod init\" there first", filepath.Join(dir, files[0]))
 		}
 		return m, nil
 	}

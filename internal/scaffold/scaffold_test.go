@@ -35,6 +35,10 @@ func TestSpecs(t *testing.T) {
 			keys + `flag.StringVar(&c.addr, "http", "127.0.0.1:82", ""); s := &http.Server{Addr: c.addr}; s.ListenAndServe()`,
 			"nodes: 1 args: --http=:82 clients: port: 82" + keysSpec,
 		},
+		"described flag": {
+			keys + `flag.StringVar(&a, "haddr", "localhost:90", "the HTTP bind address"); serve(a)`,
+			"nodes: 1 args: --haddr=:90 clients: port: 90" + keysSpec,
+		},
 		"loopback only": {keys + `http.ListenAndServe("localhost:82", mux)`, "nodes: 1"},
 		"unknown port":  {keys + `http.ListenAndServe(os.Args[1], mux)`, "nodes: 1"},
 		"port flag": {

@@ -17,9 +17,10 @@ import (
 
 // program is what the source of a main package reveals. The template of the spec reads its fields.
 type program struct {
-	Path     string
-	IsServer bool
-	Flags    []string
+	importPath string
+	Path       string // relative to the spec
+	IsServer   bool
+	Flags      []string
 
 	Port     int    // 0 if unknown
 	Args     string // that make it listen on all interfaces
@@ -43,11 +44,11 @@ func writeSpec(dir string, p *program, out io.Writer) (next string, err error) {
 	}
 	switch {
 	case p.Workload != "":
-		fmt.Fprintf(out, "%s is a Maelstrom node for the workload %s\n", p.Path, p.Workload)
+		fmt.Fprintf(out, "%s is a Maelstrom node for the workload %s\n", p.importPath, p.Workload)
 	case p.HasClients():
-		fmt.Fprintf(out, "%s serves a key-value API over HTTP on port %d\n", p.Path, p.Port)
+		fmt.Fprintf(out, "%s serves a key-value API over HTTP on port %d\n", p.importPath, p.Port)
 	default:
-		fmt.Fprintf(out, "%s has no API that init recognizes: until you add clients, a sweep checks only that it survives faults\n", p.Path)
+		fmt.Fprintf(out, "%s has no API that init recognizes: until you add clients, a sweep checks only that it survives faults\n", p.importPath)
 	}
 	return next, createFile(file, "seedbed.yaml.tmpl", p, out)
 }
@@ -57,7 +58,8 @@ func (m *module) analyzeProgram(main goPackage) (*program, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &program{IsMaelstrom: s.words[`"init_ok"`] || slices.Contains(main.Deps, "github.com/jepsen-io/maelstrom/demo/go")}
+	p := &program{importPath: main.ImportPath}
+	p.IsMaelstrom = s.words[`"init_ok"`] || slices.Contains(main.Deps, "github.com/jepsen-io/maelstrom/demo/go")
 	for _, call := range s.calls {
 		if name, _, ok := splitFlagCall(call); ok && !slices.Contains(p.Flags, "--"+name) {
 			p.Flags = append(p.Flags, "--"+name)
@@ -96,21 +98,23 @@ func (s *source) findWorkload() string {
 	return ""
 }
 
-var addressFlag = regexp.MustCompile(`(?i)^(http|api|listen|bind|addr|address|port|[-_.])+$`)
+// addressFlag matches the name or the description of a flag that sets the address for clients.
+var addressFlag = regexp.MustCompile(`(?i)^(http|api|listen|bind|addr|address|port|[-_.])+$|\bhttp\b.* (address|port)\b`)
 
 // findAddresses returns the candidates for the address that clients connect to, the most likely first, and whether the program
 // listens at all.
 func (s *source) findAddresses() (addresses []value, listens bool) {
 	var http, other, flags []value
 	for _, call := range s.calls {
-		if name, _, ok := splitFlagCall(call); ok && addressFlag.MatchString(name) {
+		name, _, isFlag := splitFlagCall(call)
+		if isFlag && (addressFlag.MatchString(name) || addressFlag.MatchString(literalOf(call.Args[len(call.Args)-1]))) {
 			v := s.evaluate(call)
 			if !strings.Contains(v.text, ":") {
 				v = value{text: ":" + v.text}
 			}
 			flags = append(flags, v)
 		}
-		switch name := nameOf(call.Fun); {
+		switch name = nameOf(call.Fun); {
 		case name == "ListenAndServe":
 			listens = true
 			http = append(http, s.evaluate(append(slices.Clip(call.Args), ast.NewIdent("Addr"))[0])) // or http.Server.Addr

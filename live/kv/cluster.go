@@ -44,8 +44,8 @@ func newCluster(addresses string) cluster {
 	return c
 }
 
-// serve runs one member: the node that the scenario raft/kv tests, as it is.
-func (c cluster) serve(ctx context.Context, id sim.NodeID, folder string) error {
+// runMember runs one member: the node that the scenario raft/kv tests, as it is.
+func (c cluster) runMember(ctx context.Context, id sim.NodeID, folder string) error {
 	config := raft.Config{
 		Peers: c.members, ElectionTimeout: 500 * time.Millisecond, PreVote: true, CheckQuorum: true, MaxBatch: 1024,
 		Snapshot: 20_000, Keep: 2000,
@@ -66,8 +66,8 @@ func (c cluster) serve(ctx context.Context, id sim.NodeID, folder string) error 
 	})
 }
 
-// use runs clients until they have ended all calls. Their ids begin with first.
-func (c cluster) use(ctx context.Context, first sim.NodeID, calls [][]raft.Call, deadline time.Duration, o ...sim.Observer) error {
+// runClients runs clients until they have ended all calls. Their ids begin with first.
+func (c cluster) runClients(ctx context.Context, first sim.NodeID, calls [][]raft.Call, deadline time.Duration, o ...sim.Observer) error {
 	running, end := context.WithCancel(ctx)
 	defer end()
 	var clients []sim.NodeID
@@ -94,11 +94,11 @@ func (c cluster) use(ctx context.Context, first sim.NodeID, calls [][]raft.Call,
 	return cmp.Or(err, ctx.Err())
 }
 
-// ask does one operation.
-func (c cluster) ask(ctx context.Context, op raft.KVOp) (result raft.KVResult, err error) {
-	err = errors.New("no majority of the members has answered for 30s")
+// runOperation does one operation.
+func (c cluster) runOperation(ctx context.Context, op raft.KVOp) (result raft.KVResult, err error) {
+	err = errors.New("no majority of the members has responded for 30s")
 	me := sim.NodeID(1000 + rand.IntN(1_000_000)) // an id that nobody else has at the moment
-	failure := c.use(ctx, me, [][]raft.Call{{{Op: op}}}, 30*time.Second, watch(func(s *sim.Step) {
+	failure := c.runClients(ctx, me, [][]raft.Call{{{Op: op}}}, 30*time.Second, watch(func(s *sim.Step) {
 		if op, ok := s.Payload.(*sim.Op); ok && op.Outcome == sim.OK {
 			result, err = op.Output.(raft.KVResult), nil
 		}

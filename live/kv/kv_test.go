@@ -36,7 +36,7 @@ func TestAClusterWhoseMembersAreKilledIsLinearizable(t *testing.T) {
 	out, err := do(t, "try -clients 50 -operations 5000 -folder "+filepath.Join(t.TempDir(), "new"))
 	t.Log(out)
 	require.NoError(t, err)
-	for _, line := range []string{"n1 killed after 1250 operations", "n2 started again", "n3 killed", "100 keys read", "history of 5100 operations: valid"} {
+	for _, line := range []string{"n1 killed after 1250 operations", "n2 restarted", "n3 killed", "100 keys read", "history of 5100 operations: valid"} {
 		assert.Contains(t, out, line)
 	}
 }
@@ -46,15 +46,15 @@ func TestALostDiskIsNoticed(t *testing.T) {
 	t.Parallel()
 	c, err := newTrial(1, t.TempDir(), io.Discard)
 	require.NoError(t, err)
-	defer c.end()
+	defer c.stopMembers()
 	c.clients = 1
 	put := raft.Call{Op: raft.KVOp{Kind: raft.KVPut, Key: "colour", Value: "green"}}
-	require.NoError(t, c.load(t.Context(), [][]raft.Call{{put}}))
+	require.NoError(t, c.runLoad(t.Context(), [][]raft.Call{{put}}))
 	c.killAll()
 	require.NoError(t, os.RemoveAll(filepath.Join(c.folder, "n1")))
-	require.NoError(t, c.start())
-	require.NoError(t, c.read(t.Context(), []string{"colour"}))
-	assert.ErrorContains(t, c.judge(), "get colour → absent of n2 has no place")
+	require.NoError(t, c.startMembers())
+	require.NoError(t, c.readAllKeys(t.Context(), []string{"colour"}))
+	assert.ErrorContains(t, c.checkHistory(), "get colour → absent of n2 has no place")
 }
 
 // A process ends when it is to send what it does not know.
@@ -76,11 +76,11 @@ func TestPutAndGet(t *testing.T) {
 	t.Parallel()
 	c, err := newTrial(3, t.TempDir(), io.Discard)
 	require.NoError(t, err)
-	defer c.end()
+	defer c.stopMembers()
 	_, err = do(t, "put -members "+c.list+" colour green")
 	require.NoError(t, err)
 	c.killAll()
-	require.NoError(t, c.start())
+	require.NoError(t, c.startMembers())
 	out, err := do(t, "get -members "+c.list+" colour")
 	require.NoError(t, err)
 	assert.Equal(t, "green\n", out)
@@ -90,14 +90,14 @@ func TestPutAndGet(t *testing.T) {
 
 func TestWrongCommandLines(t *testing.T) {
 	for line, says := range map[string]string{
-		"":                       "there are the commands try, serve, put and get",
-		"start":                  `"start" is no command`,
+		"":                       "name a command: try, serve, put or get",
+		"start":                  `unknown command "start"`,
 		"serve":                  "-id is 0; it should be from 1 to 3",
 		"serve -id 4":            "-id is 4; it should be from 1 to 3",
 		"serve -id 1 -members x": "missing port in address",
-		"get":                    "kv get takes 1 words behind its flags, and has []",
-		"put a b c":              `kv put takes 2 words behind its flags, and has ["a" "b" "c"]`,
-		"try -clients 0":         "there must be a member",
+		"get":                    "kv get takes 1 arguments after its flags, not []",
+		"put a b c":              `kv put takes 2 arguments after its flags, not ["a" "b" "c"]`,
+		"try -clients 0":         "need at least one member",
 	} {
 		_, err := do(t, strings.ReplaceAll(line, "-id 1", "-folder "+t.TempDir()+" -id 1"))
 		assert.ErrorContains(t, err, says, line)

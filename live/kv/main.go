@@ -32,7 +32,7 @@ func main() {
 
 func run(ctx context.Context, args []string, out io.Writer) error {
 	if len(args) == 0 {
-		return errors.New("there are the commands try, serve, put and get; each has -help")
+		return errors.New("name a command: try, serve, put or get; each has -help")
 	}
 	command := args[0]
 	flags := flag.NewFlagSet("kv "+command, flag.ContinueOnError)
@@ -42,32 +42,32 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	case "serve":
 		return serve(ctx, flags, args[1:])
 	case "put", "get":
-		return ask(ctx, flags, args, out)
+		return sendRequest(ctx, flags, args, out)
 	}
-	return fmt.Errorf("%q is no command; there are try, serve, put and get", command)
+	return fmt.Errorf("unknown command %q; the commands are try, serve, put and get", command)
 }
 
 func membersFlag(flags *flag.FlagSet) *string {
-	return flags.String("members", "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003", "the addresses of all members, everywhere in one order")
+	return flags.String("members", "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003", "the addresses of all members, in the same order on each")
 }
 
-// arguments are what stands behind the flags: n words.
-func arguments(flags *flag.FlagSet, args []string, n int) ([]string, error) {
+// parseArguments are what stands behind the flags: n words.
+func parseArguments(flags *flag.FlagSet, args []string, n int) ([]string, error) {
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
 	if flags.NArg() != n {
-		return nil, fmt.Errorf("%s takes %d words behind its flags, and has %q", flags.Name(), n, flags.Args())
+		return nil, fmt.Errorf("%s takes %d arguments after its flags, not %q", flags.Name(), n, flags.Args())
 	}
 	return flags.Args(), nil
 }
 
 func serve(ctx context.Context, flags *flag.FlagSet, args []string) error {
-	id := flags.Int("id", 0, "which of the members this is, from 1")
+	id := flags.Int("id", 0, "this member's position in the list of members, from 1")
 	members := membersFlag(flags)
-	folder := flags.String("folder", "data", "where the member keeps its files, in a folder of its own")
-	attached := flags.Bool("attached", false, "end when standard input does")
-	if _, err := arguments(flags, args, 0); err != nil {
+	folder := flags.String("folder", "data", "the data directory, in which each member has a subdirectory")
+	attached := flags.Bool("attached", false, "exit when standard input is closed")
+	if _, err := parseArguments(flags, args, 0); err != nil {
 		return err
 	}
 	c := newCluster(*members)
@@ -82,21 +82,21 @@ func serve(ctx context.Context, flags *flag.FlagSet, args []string) error {
 			_, _ = io.Copy(io.Discard, os.Stdin)
 		}()
 	}
-	return c.serve(ctx, sim.NodeID(*id), *folder)
+	return c.runMember(ctx, sim.NodeID(*id), *folder)
 }
 
-func ask(ctx context.Context, flags *flag.FlagSet, args []string, out io.Writer) error {
+func sendRequest(ctx context.Context, flags *flag.FlagSet, args []string, out io.Writer) error {
 	members := membersFlag(flags)
 	op, n := raft.KVOp{Kind: raft.KVGet}, 1
 	if args[0] == "put" {
 		op.Kind, n = raft.KVPut, 2
 	}
-	words, err := arguments(flags, args[1:], n)
+	words, err := parseArguments(flags, args[1:], n)
 	if err != nil {
 		return err
 	}
 	op.Key, op.Value = words[0], strings.Join(words[1:], "")
-	result, err := newCluster(*members).ask(ctx, op)
+	result, err := newCluster(*members).runOperation(ctx, op)
 	switch {
 	case err != nil:
 		return err

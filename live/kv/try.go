@@ -35,16 +35,16 @@ type trial struct {
 }
 
 func try(ctx context.Context, flags *flag.FlagSet, args []string, out io.Writer) error {
-	members := flags.Int("members", 3, "how many members there are")
-	clients := flags.Int("clients", 300, "how many clients there are; each does one operation at a time")
-	operations := flags.Int("operations", 100_000, "how many operations they do in all")
-	kills := flags.Int("kills", 3, "how often a member is killed, and started again")
-	folder := flags.String("folder", "", "a new folder for the members' files and history.json; a temporary one unless given")
-	if _, err := arguments(flags, args, 0); err != nil {
+	members := flags.Int("members", 3, "the number of members")
+	clients := flags.Int("clients", 300, "the number of clients; each runs one operation at a time")
+	operations := flags.Int("operations", 100_000, "the total number of operations")
+	kills := flags.Int("kills", 3, "how many times a member is killed and restarted")
+	folder := flags.String("folder", "", "a new directory for the members' files and history.json; temporary by default")
+	if _, err := parseArguments(flags, args, 0); err != nil {
 		return err
 	}
 	if *members < 1 || *clients < 1 || *kills < 0 || *operations < *clients+2**kills {
-		return errors.New("there must be a member, a client, an operation for each client, and two more for each kill")
+		return errors.New("need at least one member, one client, one operation per client, and two more per kill")
 	}
 	if *folder == "" {
 		temporary, err := os.MkdirTemp("", "kv")
@@ -58,7 +58,7 @@ func try(ctx context.Context, flags *flag.FlagSet, args []string, out io.Writer)
 	if err != nil {
 		return err
 	}
-	defer t.end()
+	defer t.stopMembers()
 	t.clients, t.operations, t.kills = *clients, *operations, *kills
 	return t.run(ctx)
 }
@@ -76,9 +76,9 @@ func newTrial(members int, folder string, out io.Writer) (*trial, error) {
 	if t.file, err = os.OpenFile(filepath.Join(folder, "history.json"), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o666); err != nil {
 		return nil, err
 	}
-	t.history = live.NewHistory(t.file, words)
-	if err := t.start(); err != nil {
-		t.end()
+	t.history = live.NewHistory(t.file, outcomeWords)
+	if err := t.startMembers(); err != nil {
+		t.stopMembers()
 		return nil, err
 	}
 	return t, nil
@@ -99,8 +99,8 @@ func freeAddresses(n int) (string, error) {
 	return strings.Join(addresses, ","), nil
 }
 
-// start starts the members that do not run, as processes that end when this one does.
-func (t *trial) start() error {
+// startMembers starts the members that do not run, as processes that end when this one does.
+func (t *trial) startMembers() error {
 	me, err := os.Executable()
 	if err != nil {
 		return err
@@ -122,8 +122,8 @@ func (t *trial) start() error {
 	return nil
 }
 
-// kill ends a member as kill -9 does.
-func (t *trial) kill(i int) {
+// killMember ends a member as kill -9 does.
+func (t *trial) killMember(i int) {
 	if c := t.processes[i]; c != nil {
 		_ = c.Process.Kill() // unless it has ended by itself, which it has told
 		_ = c.Wait()
@@ -133,40 +133,40 @@ func (t *trial) kill(i int) {
 
 func (t *trial) killAll() {
 	for i := range t.processes {
-		t.kill(i)
+		t.killMember(i)
 	}
 }
 
-func (t *trial) end() {
+func (t *trial) stopMembers() {
 	t.killAll()
 	t.file.Close()
 }
 
 func (t *trial) run(ctx context.Context) error {
-	calls, keys := t.calls()
+	calls, keys := t.planCalls()
 	began := time.Now()
-	if err := t.load(ctx, calls, t.faults()); err != nil {
+	if err := t.runLoad(ctx, calls, t.injectKills()); err != nil {
 		return err
 	}
 	took := time.Since(began).Seconds()
 
 	t.killAll()
-	if err := t.start(); err != nil {
+	if err := t.startMembers(); err != nil {
 		return err
 	}
-	if err := t.read(ctx, keys); err != nil {
+	if err := t.readAllKeys(ctx, keys); err != nil {
 		return err
 	}
-	fmt.Fprintf(t.out, "all members killed at once, and started again; %d keys read\n", len(keys))
-	if err := t.judge(); err != nil {
+	fmt.Fprintf(t.out, "all members killed at once and restarted; %d keys read\n", len(keys))
+	if err := t.checkHistory(); err != nil {
 		return err
 	}
-	fmt.Fprintf(t.out, "%d operations took %.1fs: %.0f a second\n", t.operations, took, float64(t.operations)/took)
+	fmt.Fprintf(t.out, "%d operations took %.1fs: %.0f per second\n", t.operations, took, float64(t.operations)/took)
 	return nil
 }
 
-// calls are what each client does, and the keys that it takes. Five clients share a key for ten operations each.
-func (t *trial) calls() (calls [][]raft.Call, keys []string) {
+// planCalls are what each client does, and the keys that it takes. Five clients share a key for ten operations each.
+func (t *trial) planCalls() (calls [][]raft.Call, keys []string) {
 	calls = make([][]raft.Call, t.clients)
 	for n := range t.operations {
 		client, turn := n%t.clients, n/t.clients
@@ -183,23 +183,23 @@ func (t *trial) calls() (calls [][]raft.Call, keys []string) {
 	return calls, keys
 }
 
-// load has each client do its calls.
-func (t *trial) load(ctx context.Context, calls [][]raft.Call, o ...sim.Observer) error {
-	return t.use(ctx, sim.NodeID(len(t.members)+1), calls, time.Hour, append(o, t.history)...)
+// runLoad has each client do its calls.
+func (t *trial) runLoad(ctx context.Context, calls [][]raft.Call, o ...sim.Observer) error {
+	return t.runClients(ctx, sim.NodeID(len(t.members)+1), calls, time.Hour, append(o, t.history)...)
 }
 
-// read has clients read all keys: what they do not find again was lost.
-func (t *trial) read(ctx context.Context, keys []string) error {
+// readAllKeys has clients read all keys: what they do not find again was lost.
+func (t *trial) readAllKeys(ctx context.Context, keys []string) error {
 	calls := make([][]raft.Call, min(t.clients, len(keys)))
 	for i, key := range keys {
 		n := i % len(calls)
 		calls[n] = append(calls[n], raft.Call{Op: raft.KVOp{Kind: raft.KVGet, Key: key}})
 	}
-	return t.load(ctx, calls)
+	return t.runLoad(ctx, calls)
 }
 
-// faults has one member after the other killed while operations end, and started again half way to the next kill.
-func (t *trial) faults() sim.Observer {
+// injectKills has one member after the other killed while operations end, and started again half way to the next kill.
+func (t *trial) injectKills() sim.Observer {
 	ended, period := 0, t.operations/(t.kills+1)
 	return watch(func(s *sim.Step) {
 		if s.Kind != sim.KindReturn {
@@ -212,20 +212,20 @@ func (t *trial) faults() sim.Observer {
 		}
 		i := (n - 1) % len(t.members)
 		if ended == n*period {
-			t.kill(i)
+			t.killMember(i)
 			fmt.Fprintf(t.out, "%s killed after %d operations\n", t.members[i], ended)
 		}
 		if t.processes[i] == nil && (ended >= n*period+period/2 || len(t.members) < 3) {
-			if err := t.start(); err != nil {
+			if err := t.startMembers(); err != nil {
 				panic(err)
 			}
-			fmt.Fprintf(t.out, "%s started again after %d operations\n", t.members[i], ended)
+			fmt.Fprintf(t.out, "%s restarted after %d operations\n", t.members[i], ended)
 		}
 	})
 }
 
-// words are those that seedbed check knows.
-func words(op *sim.Op) live.Words {
+// outcomeWords are those that seedbed check knows.
+func outcomeWords(op *sim.Op) live.Words {
 	o := op.Input.(raft.KVOp)
 	w := live.Words{F: o.Kind.String(), Key: o.Key, Value: o.Value}
 	if o.Kind == raft.KVGet {
@@ -237,8 +237,8 @@ func words(op *sim.Op) live.Words {
 	return w
 }
 
-// judge does what "seedbed check history.json --model kv" does.
-func (t *trial) judge() error {
+// checkHistory does what "seedbed check history.json --model kv" does.
+func (t *trial) checkHistory() error {
 	model, err := histories.FindModel("kv")
 	if err != nil {
 		return err
