@@ -130,7 +130,7 @@ func (d *differ) recordings(paths ...string) error {
 			return err
 		}
 	}
-	d.again = fmt.Sprintf("%s diff %s %s", d.app.again, quote(paths[0]), quote(paths[1]))
+	d.again = fmt.Sprintf("%s diff %s %s", d.app.again, cmdline.Quote(paths[0]), cmdline.Quote(paths[1]))
 	return d.compare()
 }
 

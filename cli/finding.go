@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -209,11 +210,11 @@ func (d *folder) writeFile(path string, data []byte) {
 func (a *app) newFinding(r *harness.Result, base string) *finding {
 	f := &finding{
 		Format: findingFormat, Signature: r.Signature(), resultJSON: newResultJSON(r), Build: trace.ThisBuild(), plan: r.Plan,
-		Commands: commands{Seed: fmt.Sprintf("%s run %s --seed %d", a.again, quote(r.Scenario), r.Seed)},
+		Commands: commands{Seed: fmt.Sprintf("%s run %s --seed %d", a.again, cmdline.Quote(r.Scenario), r.Seed)},
 	}
 	f.plan.Build = harness.ThisBuild()
 	if base != "" {
-		f.Commands.Plan = fmt.Sprintf("%s run --plan %s", a.again, quote(base+".json"))
+		f.Commands.Plan = fmt.Sprintf("%s run --plan %s", a.again, cmdline.Quote(base+".json"))
 	}
 	return f
 }

@@ -92,7 +92,7 @@ func (s *sweep) countWarnings() []string {
 	}
 	how := "-v"
 	if len(s.merged) == 1 { // a campaign prints its summary this way, and has no such flag itself
-		how = fmt.Sprintf("%s merge %s -v", s.again, quote(s.merged[0]))
+		how = fmt.Sprintf("%s merge %s -v", s.again, cmdline.Quote(s.merged[0]))
 	}
 	return []string{fmt.Sprintf("warning: %s not reached, %s below the floor; %s lists them",
 		plural(uncovered, "coverage point"), plural(low, "median"), how)}
@@ -103,5 +103,5 @@ func (s *sweep) suggestDetails() (arguments, description string) {
 	if i := slices.IndexFunc(s.parts, (*part).failed); i >= 0 {
 		return s.parts[i].sweepArguments(), "details of the first failed scenario"
 	}
-	return fmt.Sprintf("sweep %s --for 10s", quote(s.parts[0].Scenario.Name)), "properties and coverage of one scenario"
+	return fmt.Sprintf("sweep %s --for 10s", cmdline.Quote(s.parts[0].Scenario.Name)), "properties and coverage of one scenario"
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -122,7 +123,7 @@ func (r *runner) fromSeed(args []string, seed uint64) (err error) {
 	if err := r.scenario.Check(r.plan); err != nil { // of a size that was asked for
 		return fmt.Errorf("%s: %w", r.scenario.Name, err)
 	}
-	r.source = fmt.Sprintf("%s --seed %d", quote(r.scenario.Name), seed)
+	r.source = fmt.Sprintf("%s --seed %d", cmdline.Quote(r.scenario.Name), seed)
 	return nil
 }
 
@@ -147,7 +148,7 @@ func (r *runner) fromFile(args []string, file string) (err error) {
 		fmt.Fprintf(r.stderr, "%s: warning: %s: %s\n", r.name, file, text)
 	}
 	r.file = file
-	r.source = "--plan " + quote(file)
+	r.source = "--plan " + cmdline.Quote(file)
 	return nil
 }
 
@@ -286,11 +287,11 @@ func (r *runner) commands() []report.Command {
 	file := r.trace
 	if file == "" { // which is no more than a command away
 		file = strings.TrimSuffix(r.page, ".html") + ".trace"
-		list = append(list, report.Command{For: "record a trace", Line: fmt.Sprintf("%s run %s --trace %s", r.again, r.source, quote(file))})
+		list = append(list, report.Command{For: "record a trace", Line: fmt.Sprintf("%s run %s --trace %s", r.again, r.source, cmdline.Quote(file))})
 	}
 	return append(list,
-		report.Command{For: "print the trace", Line: fmt.Sprintf("%s trace %s", r.again, quote(file))},
-		report.Command{For: "view the trace", Line: fmt.Sprintf("%s view %s", r.again, quote(file))})
+		report.Command{For: "print the trace", Line: fmt.Sprintf("%s trace %s", r.again, cmdline.Quote(file))},
+		report.Command{For: "view the trace", Line: fmt.Sprintf("%s view %s", r.again, cmdline.Quote(file))})
 }
 
 // explaining are commands that explain a violation; again calls the program, and source says which run it is.

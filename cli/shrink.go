@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -160,7 +161,7 @@ func (s *shrinker) print() error {
 
 // again is the line that repeats the smallest failure.
 func (s *shrinker) again() string {
-	return fmt.Sprintf("%s run --plan %s%s", s.app.again, quote(s.out), untilStep(s.scenario, &s.small.Failure.First, s.small.Failure))
+	return fmt.Sprintf("%s run --plan %s%s", s.app.again, cmdline.Quote(s.out), untilStep(s.scenario, &s.small.Failure.First, s.small.Failure))
 }
 
 // shrinkJSON is the smallest failure, and how it came about.

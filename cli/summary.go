@@ -36,7 +36,7 @@ func (s *sweep) print() {
 func (s *sweep) failuresOf(p *part) (list []junit.Problem) {
 	add := func(f *harness.Failure, signature, footer string) {
 		var b strings.Builder
-		again := fmt.Sprintf("%s run %s --seed %d%s", s.again, quote(p.Scenario.Name), f.First.Seed, untilStep(p.Scenario, &f.First, f))
+		again := fmt.Sprintf("%s run %s --seed %d%s", s.again, cmdline.Quote(p.Scenario.Name), f.First.Seed, untilStep(p.Scenario, &f.First, f))
 		problem := junit.Problem{Type: "finding", Message: signature}
 		if f.Divergence != nil {
 			problem = junit.Problem{Type: "determinism", Message: "not deterministic"}
@@ -80,7 +80,7 @@ func (p *part) shortfalls() (list []junit.Problem) {
 
 // sweepArguments returns the arguments that sweep the same seeds of this scenario alone.
 func (p *part) sweepArguments() string {
-	return fmt.Sprintf("sweep %s --seeds %s", quote(p.Scenario.Name), p.seeds)
+	return fmt.Sprintf("sweep %s --seeds %s", cmdline.Quote(p.Scenario.Name), p.seeds)
 }
 
 func (s *sweep) printSeeds() {
@@ -278,7 +278,7 @@ func (s *sweep) printNext() {
 	}
 	command, does := "", ""
 	for _, p := range s.parts {
-		name := quote(p.Scenario.Name)
+		name := cmdline.Quote(p.Scenario.Name)
 		if found := p.unexpected(); len(found) > 0 {
 			command, does = fmt.Sprintf("explain %s --seed %d", name, found[0].Seeds[0]), "explain the first failure"
 			break

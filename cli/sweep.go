@@ -16,6 +16,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 	"github.com/seedbed-sim/seedbed/report"
 )
@@ -300,8 +301,8 @@ func (s *sweep) confirm(scenario *harness.Scenario, f harness.Finding) (*found, 
 	}
 	again.path, again.trace, again.page = kept.base+".json", kept.base+".trace", kept.base+".html"
 	again.file = s.newFinding(kept.run, kept.base)
-	again.file.Commands.Trace = fmt.Sprintf("%s trace %s", s.again, quote(again.trace))
-	again.file.Commands.view = fmt.Sprintf("%s view %s", s.again, quote(again.trace))
+	again.file.Commands.Trace = fmt.Sprintf("%s trace %s", s.again, cmdline.Quote(again.trace))
+	again.file.Commands.view = fmt.Sprintf("%s view %s", s.again, cmdline.Quote(again.trace))
 	again.complete()
 	s.folder.write(again.path, again.file)
 	s.folder.writeFile(again.trace, again.failure.Trace)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -43,7 +44,7 @@ starting with the range that ends at the violation, or at the end of the run.`,
 // commandsOf are what a page of a recording says to type. Only if the recording is of the plan that its seed draws now can it
 // be repeated from that.
 func (a *app) commandsOf(path string, h *trace.Header) []report.Command {
-	list := []report.Command{{For: "print the trace", Line: fmt.Sprintf("%s trace %s", a.again, quote(path))}}
+	list := []report.Command{{For: "print the trace", Line: fmt.Sprintf("%s trace %s", a.again, cmdline.Quote(path))}}
 	s, err := a.registry.Find(h.Scenario)
 	if err != nil {
 		return list
@@ -52,7 +53,7 @@ func (a *app) commandsOf(path string, h *trace.Header) []report.Command {
 	if plan, err := json.Marshal(p); err != nil || !bytes.Equal(plan, h.Plan) {
 		return list
 	}
-	source := fmt.Sprintf("%s --seed %d", quote(h.Scenario), h.Seed)
+	source := fmt.Sprintf("%s --seed %d", cmdline.Quote(h.Scenario), h.Seed)
 	again := []report.Command{{For: "reproduce", Line: fmt.Sprintf("%s run %s", a.again, source)}}
 	if h.Violated() {
 		again = append(again, explaining(a.again, source, p)...)
