@@ -118,7 +118,7 @@ const (
 	firstFree  = 4
 )
 
-// writeStringSizes and texts give a program its arguments or variables: how many there are and how long, and then the texts.
+// writeStringSizes and writeStrings give a program its arguments or variables: how many there are and how long, and then the texts.
 func (c call) writeStringSizes(list []string) error {
 	length := 0
 	for _, text := range list {

@@ -38,7 +38,8 @@ func runInit(args []string, stdout, stderr io.Writer) (code int, err error) {
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if len(args) > 1 {
 			return fmt.Errorf("init takes one directory, not %q", args)
-		} else if len(args) == 1 {
+		}
+		if len(args) == 1 {
 			o.Dir = args[0]
 		}
 		next, err := scaffold.Init(o, stdout)

@@ -121,6 +121,20 @@ func TestChoiceOfProgram(t *testing.T) {
 	assert.Contains(t, readSpec(dir), "program: ./b\n")
 }
 
+func TestTheMainPackageDecidesTheWorkload(t *testing.T) {
+	dir := writeModule(t, map[string]string{"lib": "", "node": ""})
+	for file, text := range map[string]string{
+		"lib/main.go":  `package lib; var Types = []string{"init_ok", "cas"}`,
+		"node/main.go": `package main; import "example.com/app/lib"; func main() { lib.Handle("echo") }`,
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o666))
+	}
+	var out strings.Builder
+	_, err := Init(Options{Dir: dir}, &out)
+	require.NoError(t, err)
+	assert.Contains(t, out.String(), "for the workload echo\n")
+}
+
 func TestLocateSeedbed(t *testing.T) {
 	const pseudo = "v0.0.0-20260101000000-0123456789ab"
 	for _, c := range []struct{ version, sum, checkout, want string }{

@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,6 +19,7 @@ type source struct {
 	bindings  map[string][]ast.Expr // the expressions assigned to each variable, constant and field
 	functions map[string][]ast.Node
 	words     map[string]bool // see collectWords
+	mainWords map[string]bool // those of the main package
 }
 
 func (m *module) parseSource(main goPackage) (*source, error) {
@@ -33,6 +35,9 @@ func (m *module) parseSource(main goPackage) (*source, error) {
 			}
 			ast.Inspect(file, s.indexNode)
 			collectWords(file, s.words)
+		}
+		if pkg.ImportPath == main.ImportPath {
+			s.mainWords = maps.Clone(s.words)
 		}
 	}
 	return s, nil

@@ -17,10 +17,11 @@ import (
 
 // program is what the source of a main package reveals. The template of the spec reads its fields.
 type program struct {
-	importPath string
-	Path       string // relative to the spec
-	IsServer   bool
-	Flags      []string
+	importPath    string
+	Path          string // relative to the spec
+	IsServer      bool
+	Flags         []string
+	takesOperands bool // it counts the arguments after its flags
 
 	Port     int    // 0 if unknown
 	Args     string // that make it listen on all interfaces
@@ -50,6 +51,9 @@ func writeSpec(dir string, p *program, out io.Writer) (next string, err error) {
 	default:
 		fmt.Fprintf(out, "%s has no API that init recognizes: until you add clients, a sweep checks only that it survives faults\n", p.importPath)
 	}
+	if p.takesOperands {
+		fmt.Fprintln(out, "it reads arguments after its flags: add any that it requires to args")
+	}
 	return next, createFile(file, "seedbed.yaml.tmpl", p, out)
 }
 
@@ -58,7 +62,7 @@ func (m *module) analyzeProgram(main goPackage) (*program, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &program{importPath: main.ImportPath}
+	p := &program{importPath: main.ImportPath, takesOperands: s.mainWords["NArg"]}
 	p.IsMaelstrom = s.words[`"init_ok"`] || slices.Contains(main.Deps, "github.com/jepsen-io/maelstrom/demo/go")
 	for _, call := range s.calls {
 		if name, _, ok := splitFlagCall(call); ok && !slices.Contains(p.Flags, "--"+name) {
@@ -66,7 +70,8 @@ func (m *module) analyzeProgram(main goPackage) (*program, error) {
 		}
 	}
 	if p.IsMaelstrom {
-		p.IsServer, p.Workload = true, s.findWorkload()
+		// A library in the module may speak of workloads that this program does not implement.
+		p.IsServer, p.Workload = true, cmp.Or(findWorkload(s.mainWords), findWorkload(s.words))
 		return p, nil
 	}
 	routes := s.findRoutes()
@@ -83,15 +88,15 @@ func (m *module) analyzeProgram(main goPackage) (*program, error) {
 
 // findWorkload recognizes a Maelstrom workload by a message type or field. Solutions to the harder workloads often use the
 // vocabulary of the easier ones among themselves, so the harder ones come first.
-func (s *source) findWorkload() string {
-	if s.words[`"txn"`] && s.words[`"append"`] {
+func findWorkload(words map[string]bool) string {
+	if words[`"txn"`] && words[`"append"`] {
 		return "txn-list-append"
 	}
 	for _, w := range []struct{ word, workload string }{
 		{"txn", "txn-rw-register"}, {"commit_offsets", "kafka"}, {"delta", "g-counter"}, {"element", "g-set"}, {"cas", "lin-kv"},
 		{"broadcast", "broadcast"}, {"generate", "unique-ids"}, {"echo", "echo"},
 	} {
-		if hasAny(s.words, `"`+w.word+`"`, `"`+w.word+`_ok"`) {
+		if hasAny(words, `"`+w.word+`"`, `"`+w.word+`_ok"`) {
 			return w.workload
 		}
 	}
