@@ -185,13 +185,13 @@ func (p *part) check(m *Model, history []*sim.Op) Result {
 		return f.Result
 	}
 	if f.search != nil {
-		f.Shown = f.search.shown()
+		f.Shown = f.search.findWitnesses()
 	}
 	effective := effectiveFailures(history, f.Witnesses(), m.Key, func(ops []*sim.Op) bool {
 		return partition(m, ops)[0].judge(m).Verdict == Valid
 	})
 	if f.search != nil {
-		f.Detail = p.explain(f.search, effective...)
+		f.Detail = p.explainViolation(f.search, effective...)
 	}
 	return withFailures(f.Result, effective)
 }
@@ -225,14 +225,14 @@ func (p *part) judge(m *Model) judged {
 	}
 	valid := Result{Verdict: Valid}
 	s := newSearch(m, calls)
-	if g := s.greedy(); g != nil {
+	if g := s.searchGreedily(); g != nil {
 		return judged{valid, s, g}
 	}
 	plain := s
 	if m.sharpen != nil {
 		if sharp := slices.Clone(s.calls); m.sharpen(sharp) {
 			s = newSearch(m, sharp)
-			if g := s.greedy(); g != nil {
+			if g := s.searchGreedily(); g != nil {
 				return judged{valid, s, g}
 			}
 		}
@@ -252,13 +252,13 @@ func (p *part) judge(m *Model) judged {
 	// What took effect has mostly been seen, and counts as known: so first orders with few unknown outcomes.
 	for s.most = range fewUnseen {
 		s.budget = total / 8
-		if ok, _ := s.porcupine(false); ok {
+		if ok, _ := s.runPorcupine(false); ok {
 			return judged{valid, s, nil}
 		}
 		total -= total/8 - max(s.budget, 0)
 	}
 	s.budget, s.most = total, math.MaxInt
-	ok, _ := s.porcupine(false)
+	ok, _ := s.runPorcupine(false)
 	switch {
 	case s.budget < 0:
 		if r, ok := p.decide(m); ok {
@@ -276,7 +276,7 @@ func (p *part) judge(m *Model) judged {
 	}
 	if plain != s { // what was refused early says less: show the plain search, if it ends
 		plain.budget = total
-		if _, _ = plain.porcupine(false); plain.budget >= 0 {
+		if _, _ = plain.runPorcupine(false); plain.budget >= 0 {
 			s = plain
 		}
 	}
@@ -297,7 +297,7 @@ func (p *part) invalid(s *search) judged {
 func (p *part) refused(plain, sharp *search, f passage, stuck, budget int) judged {
 	for _, s := range slices.Compact([]*search{plain, sharp}) {
 		s.budget = budget
-		if _, _ = s.porcupine(false); s.budget >= 0 {
+		if _, _ = s.runPorcupine(false); s.budget >= 0 {
 			return p.invalid(s)
 		}
 	}

@@ -41,8 +41,8 @@ func newSearch(m *Model, calls []call) *search {
 	return s
 }
 
-// step applies a call as the model says.
-func (s *search) step(state any, c *call) (next any, ok bool) {
+// applyCall applies a call as the model says.
+func (s *search) applyCall(state any, c *call) (next any, ok bool) {
 	next, ok = s.model.Step(state, c.input, c.output)
 	if !ok && c.unseen() {
 		panic(fmt.Sprintf("checkers: model %s refuses the unknown outcome of %v in state %v", s.model.Name, c.input, state))
@@ -50,17 +50,17 @@ func (s *search) step(state any, c *call) (next any, ok bool) {
 	return next, ok
 }
 
-func (s *search) equal(a, b any) bool {
+func (s *search) equalStates(a, b any) bool {
 	if s.model.Equal != nil {
 		return s.model.Equal(a, b)
 	}
 	return a == b
 }
 
-// porcupine runs the search to its end. Porcupine gets one partition and no timeout, because its timeout is a wall clock;
+// runPorcupine runs the search to its end. Porcupine gets one partition and no timeout, because its timeout is a wall clock;
 // instead its steps are counted, and once the budget is exhausted all are refused, so that the search ends soon. Times are
 // ranks, without ties: calls before returns at the same step, as the intervals are closed, then by id.
-func (s *search) porcupine(verbose bool) (ok bool, orders [][]int) {
+func (s *search) runPorcupine(verbose bool) (ok bool, orders [][]int) {
 	known := 0
 	for i := range s.calls {
 		if !s.calls[i].unseen() {
@@ -81,11 +81,11 @@ func (s *search) porcupine(verbose bool) (ok bool, orders [][]int) {
 				return false, nil
 			}
 			defer guard()
-			return s.place(state.(placed), input.(*call))
+			return s.placeCall(state.(placed), input.(*call))
 		},
 		Equal: func(a, b any) bool {
 			defer guard()
-			return s.equal(a.(placed).state, b.(placed).state)
+			return s.equalStates(a.(placed).state, b.(placed).state)
 		},
 	}
 	if s.model.Hash != nil {
@@ -98,7 +98,7 @@ func (s *search) porcupine(verbose bool) (ok bool, orders [][]int) {
 	for i := range s.calls {
 		ops[i].Input = &s.calls[i]
 	}
-	for rank, id := range s.ranks() {
+	for rank, id := range s.rankEvents() {
 		if id >= 0 {
 			ops[id].Call = int64(rank)
 		} else {
@@ -127,31 +127,31 @@ type placed struct {
 	used  uint64 // bits of the unknown outcomes placed
 }
 
-// place puts a call behind those that led to a state. To keep unknown outcomes from multiplying what there is to search,
+// placeCall puts a call behind those that led to a state. To keep unknown outcomes from multiplying what there is to search,
 // they are placed only where they have an effect, or behind all known ones; and equal ones only in order of invocation, as
 // any two of them could change places.
-func (s *search) place(p placed, c *call) (ok bool, next any) {
+func (s *search) placeCall(p placed, c *call) (ok bool, next any) {
 	if c.unseen() && p.left == 0 {
 		return true, p
 	}
 	if c.after&^p.used != 0 || c.unseen() && bits.OnesCount64(p.used) >= s.most {
 		return false, nil
 	}
-	state, ok := s.step(p.state, c)
+	state, ok := s.applyCall(p.state, c)
 	switch {
 	case !ok:
 		return false, nil
 	case !c.unseen():
 		return true, placed{state, p.left - 1, p.used}
-	case s.equal(p.state, state):
+	case s.equalStates(p.state, state):
 		return false, nil
 	default:
 		return true, placed{state, p.left, p.used | c.bit}
 	}
 }
 
-// ranks lists the calls (as i) and returns (as ^i) in order of time.
-func (s *search) ranks() []int {
+// rankEvents lists the calls (as i) and returns (as ^i) in order of time.
+func (s *search) rankEvents() []int {
 	ids := make([]int, 0, 2*len(s.calls))
 	for i := range s.calls {
 		ids = append(ids, i)
@@ -173,22 +173,22 @@ func (s *search) ranks() []int {
 // greedySteps, and a few more per operation, are what the greedy search may take: less than a millisecond.
 const greedySteps = 10_000
 
-// greedy looks for an order without memory and gives up soon: it returns the search that has found one; nil says nothing.
+// searchGreedily looks for an order without memory and gives up soon: it returns the search that has found one; nil says nothing.
 // Most valid histories end here, at a tenth of the cost of the full search.
 //
 // It places what leaves the state as it is at once, else what must be placed soonest, and unknown outcomes last.
-func (s *search) greedy() *greedy {
+func (s *search) searchGreedily() *greedy {
 	g := newGreedy(s)
 	state, used := s.model.Init, uint64(0)
 	for {
 		from := len(g.choices)
-		i, next := g.look(state, used, from)
+		i, next := g.findNextCall(state, used, from)
 		switch {
 		case i == placedAll:
 			return g
 		case i == noPlace: // look has left nothing behind
 			var ok bool
-			if i, next, ok = g.back(); !ok {
+			if i, next, ok = g.backtrack(); !ok {
 				return nil
 			}
 			used = g.used
@@ -255,8 +255,8 @@ const (
 	placedAll = -2
 )
 
-// look finds the call to place next in this state, and puts the others that could be placed instead behind the choices.
-func (g *greedy) look(state any, used uint64, from int) (i int, next any) {
+// findNextCall finds the call to place next in this state, and puts the others that could be placed instead behind the choices.
+func (g *greedy) findNextCall(state any, used uint64, from int) (i int, next any) {
 	head := len(g.byRet)
 	first := g.next[head]
 	if first == head || g.byRet[first].unseen() {
@@ -275,10 +275,10 @@ func (g *greedy) look(state any, used uint64, from int) (i int, next any) {
 			g.choices, g.forks = g.choices[:0], g.forks[:0]
 			return noPlace, nil
 		}
-		next, ok := g.step(state, g.byRet[i])
+		next, ok := g.applyCall(state, g.byRet[i])
 		switch {
 		case !ok:
-		case g.equal(state, next):
+		case g.equalStates(state, next):
 			if !g.byRet[i].unseen() {
 				g.choices = g.choices[:from]
 				return i, state
@@ -291,7 +291,7 @@ func (g *greedy) look(state any, used uint64, from int) (i int, next any) {
 		return noPlace, nil
 	}
 	slices.Reverse(g.choices[from:])
-	return g.choose()
+	return g.takeNextChoice()
 }
 
 const (
@@ -299,15 +299,15 @@ const (
 	mostSeen    = 1 << 28 // what only long partitions with very many unknown outcomes come to
 )
 
-// choose takes the next of the choices.
-func (g *greedy) choose() (i int, next any) {
+// takeNextChoice takes the next of the choices.
+func (g *greedy) takeNextChoice() (i int, next any) {
 	c := g.choices[len(g.choices)-1]
 	g.choices = g.choices[:len(g.choices)-1]
 	return c.i, c.next
 }
 
-// back takes back what was placed since the last fork with a choice left, and makes that choice.
-func (g *greedy) back() (i int, next any, ok bool) {
+// backtrack takes back what was placed since the last fork with a choice left, and makes that choice.
+func (g *greedy) backtrack() (i int, next any, ok bool) {
 	for len(g.forks) > 0 {
 		f := g.forks[len(g.forks)-1]
 		for len(g.trail) > f.placed {
@@ -317,7 +317,7 @@ func (g *greedy) back() (i int, next any, ok bool) {
 		}
 		if len(g.choices) > f.choices {
 			g.used = f.used
-			i, next = g.choose()
+			i, next = g.takeNextChoice()
 			return i, next, true
 		}
 		g.forks = g.forks[:len(g.forks)-1]
@@ -331,12 +331,12 @@ func (g *greedy) unlink(i int) {
 	g.trail = append(g.trail, i)
 }
 
-// orders are the longest that a search that has ended can find, the longest first: all calls, or those before one that
+// longestOrders are the longest that a search that has ended can find, the longest first: all calls, or those before one that
 // fits nowhere. Porcupine hands its partial orders out in the order of a map; by length, then content is the canonical one.
-func (s *search) orders() [][]int {
+func (s *search) longestOrders() [][]int {
 	if s.found == nil {
 		s.budget = math.MaxInt // the same search has just ended within its budget
-		_, s.found = s.porcupine(true)
+		_, s.found = s.runPorcupine(true)
 		slices.SortFunc(s.found, func(a, b []int) int {
 			return cmp.Or(cmp.Compare(len(b), len(a)), slices.Compare(a, b))
 		})
@@ -344,16 +344,16 @@ func (s *search) orders() [][]int {
 	return s.found
 }
 
-// longest is the first of these orders; nothing if no call fits anywhere.
-func (s *search) longest() []int {
-	if orders := s.orders(); len(orders) > 0 {
+// longestOrder is the first of these orders; nothing if no call fits anywhere.
+func (s *search) longestOrder() []int {
+	if orders := s.longestOrders(); len(orders) > 0 {
 		return orders[0]
 	}
 	return nil
 }
 
-// stuck is the call that fits nowhere after an order: of those not in it the one that has to be placed soonest.
-func (s *search) stuck(order []int) int {
+// findStuckCall is the call that fits nowhere after an order: of those not in it the one that has to be placed soonest.
+func (s *search) findStuckCall(order []int) int {
 	placed := make([]bool, len(s.calls))
 	for _, i := range order {
 		placed[i] = true

@@ -19,7 +19,7 @@ func checkAll(t require.TestingT, m Model, ops []*sim.Op) Verdict {
 	search := func(calls []call) bool {
 		s := newSearch(&m, calls)
 		s.budget = 1e6
-		ok, _ := s.porcupine(false)
+		ok, _ := s.runPorcupine(false)
 		require.Positive(t, s.budget)
 		return ok
 	}
@@ -33,7 +33,7 @@ func checkAll(t require.TestingT, m Model, ops []*sim.Op) Verdict {
 		calls := m.infer(slices.Clone(p.calls))
 		ok := search(calls)
 		plain, inferred = plain && search(p.calls), inferred && ok
-		if newSearch(&m, calls).greedy() != nil {
+		if newSearch(&m, calls).searchGreedily() != nil {
 			require.True(t, ok, "a greedy order is an order")
 		}
 		if m.sharpen != nil {
@@ -295,7 +295,7 @@ func TestRealistic(t *testing.T) {
 			ops := realistic(seed, c.ops, 5, c.unknown, c.inputs)
 			require.Equal(t, Valid, Linearizable(c.model, ops).Verdict)
 			p := partition(&c.model, ops)[0]
-			if newSearch(&c.model, c.model.infer(p.calls)).greedy() != nil {
+			if newSearch(&c.model, c.model.infer(p.calls)).searchGreedily() != nil {
 				greedy++
 			}
 			var reads []*sim.Op // of which two change places
@@ -382,7 +382,7 @@ func BenchmarkKV(b *testing.B) {
 					}
 					s := newSearch(&m, p.calls)
 					s.budget = 1e6
-					if ok, _ := s.porcupine(false); !ok {
+					if ok, _ := s.runPorcupine(false); !ok {
 						b.Log("gave up")
 					}
 					steps += 1e6 - s.budget

@@ -9,16 +9,16 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// shown are the operation that fits nowhere, and the last whose effect it should have seen: it was over before.
-func (s *search) shown() []*sim.Op {
-	order := s.longest()
-	c := &s.calls[s.stuck(order)]
+// findWitnesses are the operation that fits nowhere, and the last whose effect it should have seen: it was over before.
+func (s *search) findWitnesses() []*sim.Op {
+	order := s.longestOrder()
+	c := &s.calls[s.findStuckCall(order)]
 	var last *sim.Op
 	state := s.model.Init
 	for _, id := range order {
 		d := &s.calls[id]
-		next, _ := s.step(state, d)
-		if d.ret < c.from && !s.equal(state, next) {
+		next, _ := s.applyCall(state, d)
+		if d.ret < c.from && !s.equalStates(state, next) {
 			last = d.op
 		}
 		state = next
@@ -29,28 +29,28 @@ func (s *search) shown() []*sim.Op {
 	return []*sim.Op{last, c.op}
 }
 
-// explain says why no order exists: the longest one that does, and the operation that fits nowhere after it. The table also
+// explainViolation says why no order exists: the longest one that does, and the operation that fits nowhere after it. The table also
 // has the given failed operations, which are in order of invocation.
-func (p *part) explain(s *search, failed ...*sim.Op) string {
-	longest := s.longest()
+func (p *part) explainViolation(s *search, failed ...*sim.Op) string {
+	longest := s.longestOrder()
 	place := make(map[int]int, len(longest)) // by call: its place in the order, from 1
 	state := s.model.Init
 	for i, id := range longest {
 		place[id] = i + 1
-		state, _ = s.step(state, &s.calls[id])
+		state, _ = s.applyCall(state, &s.calls[id])
 	}
-	stuck := s.stuck(longest)
+	stuck := s.findStuckCall(longest)
 
 	var b strings.Builder
 	c := &s.calls[stuck]
 	fmt.Fprintf(&b, "%s%v of %v has no place: after the %d operations that can be ordered before it, the state is %v",
-		p.label(), describe(c), c.op.Client, len(longest), state)
+		p.label(), describeCall(c), c.op.Client, len(longest), state)
 	later := 0
 	rows := [][]string{{"order", "steps", "client", "operation"}}
 	addFailed := func(before uint64) {
 		for ; len(failed) > 0 && failed[0].Call < before; failed = failed[1:] {
 			d := &call{op: failed[0], from: failed[0].Call, output: Unseen{}}
-			rows = append(rows, []string{failedRow, interval(d), d.op.Client.String(), describe(d)})
+			rows = append(rows, []string{failedRow, formatInterval(d), d.op.Client.String(), describeCall(d)})
 		}
 	}
 	for i := range s.calls {
@@ -66,7 +66,7 @@ func (p *part) explain(s *search, failed ...*sim.Op) string {
 		} else if i == stuck {
 			order = "!"
 		}
-		rows = append(rows, []string{order, interval(d), d.op.Client.String(), describe(d)})
+		rows = append(rows, []string{order, formatInterval(d), d.op.Client.String(), describeCall(d)})
 	}
 	addFailed(forever)
 	if skip := len(rows) - 1 - explained; skip > 0 {
@@ -74,7 +74,7 @@ func (p *part) explain(s *search, failed ...*sim.Op) string {
 		fmt.Fprintf(&b, "\n  (the first %d are left out)", skip-len(kept))
 		rows = slices.Concat(rows[:1], kept, rows[1+skip:])
 	}
-	table(&b, rows)
+	writeTable(&b, rows)
 	if later > 0 {
 		fmt.Fprintf(&b, "\n  and %d invoked later", later)
 	}
@@ -104,7 +104,7 @@ func effectiveFailures(history, shown []*sim.Op, key func(input any) string, val
 	history = slices.DeleteFunc(slices.Clone(history), func(op *sim.Op) bool {
 		return op.Call > last.Return || key != nil && key(op.Input) != key(last.Input)
 	})
-	fits := func(failed []*sim.Op) bool { return valid(reopened(history, failed, last.Return)) }
+	fits := func(failed []*sim.Op) bool { return valid(reopenFailures(history, failed, last.Return)) }
 	suspects := suspectFailures(history, last)
 	switch {
 	case len(suspects) == 0:
@@ -145,8 +145,8 @@ func suspectFailures(history []*sim.Op, witness *sim.Op) []*sim.Op {
 	return all[:min(len(all), mostSuspects)]
 }
 
-// reopened is a history as it was known at a step, if the outcome of some failed operations is unknown. Other failures are left out.
-func reopened(history, failed []*sim.Op, step uint64) (ops []*sim.Op) {
+// reopenFailures is a history as it was known at a step, if the outcome of some failed operations is unknown. Other failures are left out.
+func reopenFailures(history, failed []*sim.Op, step uint64) (ops []*sim.Op) {
 	for _, op := range history {
 		switch {
 		case op.Outcome == sim.Fail && !slices.Contains(failed, op):
@@ -182,7 +182,7 @@ func withFailures(r Result, failed []*sim.Op) Result {
 	return r
 }
 
-func describe(c *call) string {
+func describeCall(c *call) string {
 	switch {
 	case c.unseen():
 		return fmt.Sprintf("%v (%v)", c.op.Input, c.op.Outcome)
@@ -195,15 +195,15 @@ func describe(c *call) string {
 	}
 }
 
-func interval(c *call) string {
+func formatInterval(c *call) string {
 	if c.op.Outcome != sim.OK && c.op.Outcome != sim.Fail {
 		return strconv.FormatUint(c.from, 10) + "…"
 	}
 	return strconv.FormatUint(c.from, 10) + "–" + strconv.FormatUint(c.op.Return, 10)
 }
 
-// table writes rows as indented columns, each on a line of its own.
-func table(b *strings.Builder, rows [][]string) {
+// writeTable writes rows as indented columns, each on a line of its own.
+func writeTable(b *strings.Builder, rows [][]string) {
 	width := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, cell := range row {

@@ -44,9 +44,9 @@ func lengthsFor(o LogRead, records Records) (l lengths, ok bool) {
 	return lengths{end, end}, true
 }
 
-// asLog judges the calls of one log, as Model.once. It is false if an append may be at one offset or another, or if outputs
+// checkAsLog judges the calls of one log, as Model.once. It is false if an append may be at one offset or another, or if outputs
 // contradict each other.
-func (s *search) asLog() (found passage, stuck int, ok bool) {
+func (s *search) checkAsLog() (found passage, stuck int, ok bool) {
 	p := &logPass{search: s, records: make(map[uint64]string), appends: make(map[uint64]int), reads: make(map[int]lengths), waiting: make(map[uint64][]int),
 		begun: make([]bool, len(s.calls)), placed: make([]bool, len(s.calls))}
 	note := func(offset uint64, record string) bool {
@@ -88,23 +88,23 @@ func (s *search) asLog() (found passage, stuck int, ok bool) {
 
 // run returns the first call without a place, or none.
 func (p *logPass) run() (stuck int) {
-	for _, id := range p.ranks() {
+	for _, id := range p.rankEvents() {
 		switch {
 		case id >= 0:
-			if !p.begin(id) {
+			if !p.beginCall(id) {
 				return id
 			}
 		case p.calls[^id].unseen():
 			return none // these are last
-		case !p.end(^id):
+		case !p.endCall(^id):
 			return ^id
 		}
 	}
 	return none
 }
 
-// begin is false if a read comes too late.
-func (p *logPass) begin(i int) (ok bool) {
+// beginCall is false if a read comes too late.
+func (p *logPass) beginCall(i int) (ok bool) {
 	p.begun[i] = true
 	l, reads := p.reads[i]
 	switch {
@@ -118,13 +118,13 @@ func (p *logPass) begin(i int) (ok bool) {
 	case p.length < l.least:
 		p.waiting[l.least] = append(p.waiting[l.least], i)
 	default:
-		p.place(i)
+		p.placeCall(i)
 	}
 	return true
 }
 
-// end is false if a call is over before the log can be as long as it needs it.
-func (p *logPass) end(i int) (ok bool) {
+// endCall is false if a call is over before the log can be as long as it needs it.
+func (p *logPass) endCall(i int) (ok bool) {
 	if p.placed[i] {
 		return true
 	}
@@ -149,17 +149,17 @@ func (p *logPass) end(i int) (ok bool) {
 		default:
 			next, p.gaps = p.gaps[0], p.gaps[1:]
 		}
-		p.place(next)
+		p.placeCall(next)
 		p.length++
 		for _, read := range p.waiting[p.length] {
-			p.place(read)
+			p.placeCall(read)
 		}
 		delete(p.waiting, p.length)
 	}
 	return true
 }
 
-func (p *logPass) place(i int) {
+func (p *logPass) placeCall(i int) {
 	p.placed[i] = true
 	p.trail = append(p.trail, i)
 }
@@ -171,5 +171,5 @@ func (p *logPass) order() []int { return slices.Clone(p.trail) }
 func (p *logPass) refuse(label string, stuck int) Result {
 	c := &p.calls[stuck]
 	return Result{Verdict: Invalid, Anomaly: "not linearizable", Ops: witnesses(c.op),
-		Detail: fmt.Sprintf("%s%s of %v (steps %s) has no place: %s", label, describe(c), c.op.Client, interval(c), p.missing)}
+		Detail: fmt.Sprintf("%s%s of %v (steps %s) has no place: %s", label, describeCall(c), c.op.Client, formatInterval(c), p.missing)}
 }

@@ -134,7 +134,7 @@ func (m Model) beginning(first Value) Model {
 	m.infer = func(calls []call) []call { return inferKey(first, calls) }
 	m.sharpen = func(calls []call) bool { return sharpenKey(first, calls) }
 	m.decide = func(label string, calls []call) (Result, bool) { return decideKey(first, label, calls) }
-	m.once = func(s *search, budget int) (passage, int, bool) { return s.asRegister(first, budget) }
+	m.once = func(s *search, budget int) (passage, int, bool) { return s.checkAsRegister(first, budget) }
 	return m
 }
 

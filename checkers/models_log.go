@@ -75,7 +75,7 @@ func LogModel() Model {
 		Equal: func(a, b any) bool { return a.(*logState).equal(b.(*logState)) },
 		Hash:  func(state any) uint64 { return state.(*logState).digest() },
 		infer: inferLog, decide: decideLog,
-		once: func(s *search, _ int) (passage, int, bool) { return s.asLog() },
+		once: func(s *search, _ int) (passage, int, bool) { return s.checkAsLog() },
 	}
 }
 

@@ -161,9 +161,9 @@ func (d *drawing) add(p *part, f judged) {
 		d.tell(p, f)
 		return
 	}
-	stuck := next.bars[p.places(f.search)[f.search.stuck(f.search.longest())]]
+	stuck := next.bars[p.places(f.search)[f.search.findStuckCall(f.search.longestOrder())]]
 	d.marks = append(d.marks, Mark{Row: ViolationRow, From: stuck.from, To: stuck.to, Text: "no place for " + stuck.text,
-		Details: p.explain(f.search), Colour: ViolationColour})
+		Details: p.explainViolation(f.search), Colour: ViolationColour})
 }
 
 // tell says what is wrong with a partition, where that cannot be shown.
@@ -171,7 +171,7 @@ func (d *drawing) tell(p *part, f judged) {
 	switch f.Verdict {
 	case Invalid:
 		if f.search != nil {
-			f.Detail = p.explain(f.search)
+			f.Detail = p.explainViolation(f.search)
 		}
 		d.marks = append(d.marks, Mark{Row: ViolationRow, To: never, Text: p.label() + f.Anomaly, Details: f.Detail, Colour: ViolationColour})
 	case Unknown:
@@ -221,7 +221,7 @@ func (p *part) orders(f judged) (orders [][]int) {
 	case f.found != nil:
 		orders = [][]int{f.found.order()}
 	default:
-		for _, order := range f.search.orders() {
+		for _, order := range f.search.longestOrders() {
 			orders = append(orders, slices.Clone(order))
 		}
 	}
@@ -292,7 +292,7 @@ func (d *drawing) bar(c *call) *bar {
 	if d.Name != nil {
 		name = d.Name(op.Client)
 	}
-	text := describe(&call{op: op, input: op.Input, output: op.Output})
+	text := describeCall(&call{op: op, input: op.Input, output: op.Output})
 	if op.Outcome != sim.OK {
 		text = fmt.Sprintf("%v (%v)", op.Input, op.Outcome)
 	}

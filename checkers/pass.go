@@ -101,7 +101,7 @@ func newPass(s *search, t thrift, budget int) *pass {
 // run returns the first call that fits nowhere before its end, or -1. It is false if the budget does not suffice, or if
 // too many calls are under way at a time.
 func (p *pass) run() (stuck int, ok bool) {
-	for _, id := range p.ranks() {
+	for _, id := range p.rankEvents() {
 		switch {
 		case id >= 0:
 			ok = p.begin(id)
@@ -170,7 +170,7 @@ func (p *pass) follow(l lead) {
 		if p.left--; p.left < 0 {
 			return
 		}
-		if next, ok := p.step(l.state, &p.calls[i]); ok {
+		if next, ok := p.applyCall(l.state, &p.calls[i]); ok {
 			p.add(lead{next, l.placed | bit, l.used, false, &placing{i, l.last}})
 		}
 	}
@@ -185,7 +185,7 @@ func (p *pass) follow(l lead) {
 		if p.left--; p.left < 0 {
 			return
 		}
-		if next, _ := p.step(l.state, c); !p.equal(l.state, next) {
+		if next, _ := p.applyCall(l.state, c); !p.equalStates(l.state, next) {
 			p.add(lead{next, l.placed, l.used | bit, false, &placing{i, l.last}})
 		}
 	}
@@ -200,7 +200,7 @@ func (p *pass) add(l lead) {
 	for _, i := range p.index[at] {
 		other := &p.leads[i]
 		switch {
-		case other.placed != l.placed || !p.equal(other.state, l.state):
+		case other.placed != l.placed || !p.equalStates(other.state, l.state):
 		case p.noMore(other.used, l.used):
 			return
 		case p.noMore(l.used, other.used):
@@ -236,5 +236,5 @@ func (p *pass) refuse(label string, stuck int) Result {
 	}
 	return Result{Verdict: Invalid, Anomaly: "not linearizable", Ops: witnesses(c.op),
 		Detail: fmt.Sprintf("%s%s of %v (steps %s) has no place: at its end the state can only be %s, and it fits no earlier one",
-			label, describe(c), c.op.Client, interval(c), strings.Join(states, " or "))}
+			label, describeCall(c), c.op.Client, formatInterval(c), strings.Join(states, " or "))}
 }

@@ -21,7 +21,7 @@ func agree(t require.TestingT, m Model, ops []*sim.Op, found map[string]int) {
 		}
 		s := newSearch(&m, p.calls)
 		s.budget = 1e6
-		valid, _ := s.porcupine(false)
+		valid, _ := s.runPorcupine(false)
 		require.Positive(t, s.budget)
 		if r, ok := p.decide(&m); ok {
 			require.Equal(t, valid, r.Verdict == Valid, "%v\n%v", r, ops)
@@ -104,7 +104,7 @@ func inOrder(s *search, order []int) bool {
 			return false
 		}
 		placed[i] = true
-		if state, ok = s.step(state, c); !ok {
+		if state, ok = s.applyCall(state, c); !ok {
 			return false
 		}
 	}

@@ -99,8 +99,8 @@ func (d *deed) fits(value int32) bool {
 	return d.needs == anything || (d.needs == exactly) == (d.value == value)
 }
 
-// asRegister judges the calls of one key, as Model.once.
-func (s *search) asRegister(first Value, budget int) (found passage, stuck int, ok bool) {
+// checkAsRegister judges the calls of one key, as Model.once.
+func (s *search) checkAsRegister(first Value, budget int) (found passage, stuck int, ok bool) {
 	deeds, values := deedsOf(first, s.calls)
 	for _, round := range registerRounds {
 		p := newRegisterPass(s, round.thrift, deeds, values, cheaper*budget)
@@ -160,24 +160,24 @@ func newRegisterPass(s *search, t thrift, deeds []deed, values *keyValues, budge
 		}
 		p.full = p.full || k.most < len(k.calls)
 	}
-	p.add(registerLead{kept: true})
+	p.addLead(registerLead{kept: true})
 	return p
 }
 
 // run returns the first call that fits nowhere before its end, or none. It is false if the budget does not suffice, or if too
 // many calls are under way at a time.
 func (p *registerPass) run() (stuck int, ok bool) {
-	for rank, id := range p.ranks() {
+	for rank, id := range p.rankEvents() {
 		p.rank = rank
 		switch {
 		case id >= 0:
-			if !p.begin(id) {
+			if !p.beginCall(id) {
 				return 0, false
 			}
 		case p.calls[^id].unseen():
 			return none, true // these are last
 		default:
-			if !p.end(^id) {
+			if !p.endCall(^id) {
 				return 0, false
 			}
 			if len(p.leads) == 0 {
@@ -188,7 +188,7 @@ func (p *registerPass) run() (stuck int, ok bool) {
 	return none, true
 }
 
-func (p *registerPass) begin(i int) (ok bool) {
+func (p *registerPass) beginCall(i int) (ok bool) {
 	d := &p.deeds[i]
 	if p.calls[i].unseen() {
 		if d.kind != none {
@@ -224,7 +224,7 @@ func (p *registerPass) begin(i int) (ok bool) {
 		if d.needs == anything {
 			p.writes |= bit
 			for at := range p.leads {
-				if l := &p.leads[at]; p.values.after(d, l.value) == l.value {
+				if l := &p.leads[at]; p.values.valueAfter(d, l.value) == l.value {
 					l.idle |= bit
 				}
 			}
@@ -238,8 +238,8 @@ func (p *registerPass) placing(i int, before *registerPlacing) *registerPlacing 
 	return &registerPlacing{int32(i), int32(p.rank), before}
 }
 
-// end keeps the leads by which a call is over. It is false if there are too many on the way.
-func (p *registerPass) end(i int) (ok bool) {
+// endCall keeps the leads by which a call is over. It is false if there are too many on the way.
+func (p *registerPass) endCall(i int) (ok bool) {
 	slot := slices.Index(p.open[:], i)
 	bit := uint64(1) << slot
 	for at := range p.leads {
@@ -247,7 +247,7 @@ func (p *registerPass) end(i int) (ok bool) {
 	}
 	for at := 0; at < len(p.leads); at++ {
 		if l := p.leads[at]; !l.moot && l.placed&bit == 0 && len(p.leads)/8 <= p.most {
-			p.follow(&l, bit)
+			p.extendLead(&l, bit)
 		}
 		if p.left < 0 {
 			return false
@@ -272,25 +272,25 @@ func (p *registerPass) end(i int) (ok bool) {
 	kept := slices.DeleteFunc(all, func(l registerLead) bool { return !l.kept || l.moot })
 	if len(kept) > p.most {
 		slices.SortStableFunc(kept, func(a, b registerLead) int {
-			return cmp.Or(cmp.Compare(a.uses, b.uses), cmp.Compare(p.done(&b), p.done(&a)))
+			return cmp.Or(cmp.Compare(a.uses, b.uses), cmp.Compare(p.countSettled(&b), p.countSettled(&a)))
 		})
 		kept = kept[:p.most]
 	}
 	for _, l := range kept {
 		l.placed, l.idle = l.placed&^bit, l.idle&^bit
-		p.add(l)
+		p.addLead(l)
 	}
 	return true
 }
 
-// done is how many of the calls under way are of no more concern to a lead.
-func (p *registerPass) done(l *registerLead) int {
+// countSettled is how many of the calls under way are of no more concern to a lead.
+func (p *registerPass) countSettled(l *registerLead) int {
 	return bits.OnesCount64(l.placed&p.looks) + bits.OnesCount64(l.idle)
 }
 
-// follow adds where a lead leads with one more call, while the one with this bit ends. A lead by which that is over is kept
+// extendLead adds where a lead leads with one more call, while the one with this bit ends. A lead by which that is over is kept
 // where it comes to be so: from there on all else can as well come later.
-func (p *registerPass) follow(l *registerLead, ending uint64) {
+func (p *registerPass) extendLead(l *registerLead, ending uint64) {
 	over := l.idle&ending != 0
 	for rest := p.taken &^ (p.looks | l.placed); rest != 0; rest &= rest - 1 {
 		slot := bits.TrailingZeros64(rest)
@@ -301,7 +301,7 @@ func (p *registerPass) follow(l *registerLead, ending uint64) {
 		next := *l
 		next.placed |= 1 << slot
 		next.idle &^= 1 << slot
-		p.place(&next, i, ending, over)
+		p.placeCall(&next, i, ending, over)
 	}
 	for _, k := range p.kinds {
 		used := k.count(l)
@@ -313,20 +313,20 @@ func (p *registerPass) follow(l *registerLead, ending uint64) {
 			next.used[k.word] += 1 << k.shift
 			next.uses++
 		}
-		p.place(&next, k.calls[used], ending, over)
+		p.placeCall(&next, k.calls[used], ending, over)
 	}
 }
 
-// place is the end of follow: a lead has taken a call.
-func (p *registerPass) place(l *registerLead, i int, ending uint64, over bool) {
+// placeCall is the end of follow: a lead has taken a call.
+func (p *registerPass) placeCall(l *registerLead, i int, ending uint64, over bool) {
 	d := &p.deeds[i]
-	l.value = p.values.after(d, l.value)
+	l.value = p.values.valueAfter(d, l.value)
 	l.last = p.placing(i, l.last)
 	if d.overwrites() {
 		l.idle = p.writes &^ l.placed
 	}
 	for rest := p.writes &^ (l.placed | l.idle); rest != 0; rest &= rest - 1 {
-		if p.values.after(&p.deeds[p.open[bits.TrailingZeros64(rest)]], l.value) == l.value {
+		if p.values.valueAfter(&p.deeds[p.open[bits.TrailingZeros64(rest)]], l.value) == l.value {
 			l.idle |= rest & -rest
 		}
 	}
@@ -337,11 +337,11 @@ func (p *registerPass) place(l *registerLead, i int, ending uint64, over bool) {
 		}
 	}
 	l.kept = l.placed&ending != 0 || !over && l.idle&ending != 0
-	p.add(*l)
+	p.addLead(*l)
 }
 
-// add adds a lead unless there is one that can do as much.
-func (p *registerPass) add(l registerLead) {
+// addLead adds a lead unless there is one that can do as much.
+func (p *registerPass) addLead(l registerLead) {
 	others := p.byValue[l.value]
 	p.left -= 1 + len(others)/16
 	kept := others[:0]
@@ -396,7 +396,7 @@ func (p *registerPass) order() []int {
 	slices.Reverse(placed)
 	begun := make([]int, len(p.calls))
 	var idle []int
-	for rank, id := range p.ranks() {
+	for rank, id := range p.rankEvents() {
 		if id < 0 {
 			continue
 		}
@@ -422,11 +422,11 @@ func (p *registerPass) order() []int {
 			unnoticed = append(unnoticed, len(order))
 		}
 		order = append(order, i)
-		value = p.values.after(d, value)
+		value = p.values.valueAfter(d, value)
 	}
 	settle := func(rank int, overwritten bool) { // those idle writes that had begun, and that nobody sees here
 		idle = slices.DeleteFunc(idle, func(i int) bool {
-			unseen := begun[i] < rank && (overwritten || p.values.after(&p.deeds[i], value) == value)
+			unseen := begun[i] < rank && (overwritten || p.values.valueAfter(&p.deeds[i], value) == value)
 			if unseen {
 				add(i)
 			}
@@ -455,5 +455,5 @@ func (p *registerPass) refuse(label string, stuck int) Result {
 	c := &p.calls[stuck]
 	return Result{Verdict: Invalid, Anomaly: "not linearizable", Ops: witnesses(c.op),
 		Detail: fmt.Sprintf("%s%s of %v (steps %s) has no place: at its end the state can only be %s, and it fits no earlier one",
-			label, describe(c), c.op.Client, interval(c), strings.Join(values, " or "))}
+			label, describeCall(c), c.op.Client, formatInterval(c), strings.Join(values, " or "))}
 }

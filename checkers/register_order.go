@@ -29,15 +29,15 @@ func (h *txnHistory) orderVersions(reads [][]versionRead, b basis) {
 		kinds |= edgeOrder
 	}
 	for h.nodes() <= mostOrdered {
-		after := h.closure(kinds)
+		after := h.transitiveClosure(kinds)
 		if after == nil || !h.orderOnce(reads, after, b) {
 			return
 		}
 	}
 }
 
-// closure tells by node which transactions come after it. It is nil if some come after themselves, which is an anomaly already.
-func (h *txnHistory) closure(kinds edgeKind) []bitset {
+// transitiveClosure tells by node which transactions come after it. It is nil if some come after themselves, which is an anomaly already.
+func (h *txnHistory) transitiveClosure(kinds edgeKind) []bitset {
 	var chosen []int32
 	for i := range h.edges {
 		if h.edges[i].isOf(kinds) {
@@ -99,7 +99,7 @@ func (h *txnHistory) orderOnce(reads [][]versionRead, after []bitset, b basis) (
 		}
 	}
 	for k := range reads {
-		writers := h.writers(int32(k))
+		writers := h.lastWrites(int32(k))
 		for _, r := range reads[k] {
 			if r.write == none || h.appends[r.write].next != none {
 				continue

@@ -41,7 +41,7 @@ func TestOnceAgreesWithTheSearch(t *testing.T) {
 		for _, p := range partition(&m, ops) {
 			s := newSearch(&m, p.calls)
 			s.budget = 1e7
-			valid, _ := s.porcupine(false)
+			valid, _ := s.runPorcupine(false)
 			require.Positive(t, s.budget)
 			agreeOnce(t, s, valid, found)
 			require.Equal(t, valid, Linearizable(m, ops).Verdict == Valid, "%v", ops)

@@ -59,9 +59,9 @@ func RegisterTransactions(o TxnOptions, ops []*sim.Op) TxnReport {
 	}
 	switch {
 	case o.Level == StrictSerializable:
-		h.inOrder(RealTime)
+		h.addOrderEdges(RealTime)
 	case o.Sessions:
-		h.inOrder(SessionOrder)
+		h.addOrderEdges(SessionOrder)
 	}
 	h.cycles()
 	// A stale read says that versions were there in another order than by the clock, or that a read was late. So it is named by
@@ -142,15 +142,15 @@ func (h *txnHistory) readRegisters() [][]versionRead {
 				r := met[k]
 				switch {
 				case write != none && h.appends[write].txn == t && (r == nil || !r.wrote):
-					h.unexpected(Internal, "%s read what it had not written by then: in %[3]s, %[4]v", t, k, none, write)
+					h.reportUnexpectedRead(Internal, "%s read what it had not written by then: in %[3]s, %[4]v", t, k, none, write)
 				case r == nil:
 					met[k] = &register{write: write, read: len(reads[k])}
 					reads[k] = append(reads[k], versionRead{t, write, none})
 				case r.write == write:
 				case r.wrote:
-					h.unexpected(Internal, "%s wrote %v to %s, and then read it as %v", t, k, r.write, write)
+					h.reportUnexpectedRead(Internal, "%s wrote %v to %s, and then read it as %v", t, k, r.write, write)
 				default:
-					h.unexpected(GSingle, "%s read %v in %s, and then %v, without a write of its own", t, k, r.write, write)
+					h.reportUnexpectedRead(GSingle, "%s read %v in %s, and then %v, without a write of its own", t, k, r.write, write)
 					h.committed(write)
 				}
 			}
@@ -188,8 +188,8 @@ func (h *txnHistory) versionOf(t, key int32, m RegisterRead) (write int32, ok bo
 	return write, true
 }
 
-// unexpected is a read of another value than the one before it in the same transaction.
-func (h *txnHistory) unexpected(kind AnomalyKind, format string, t, key, before, write int32) {
+// reportUnexpectedRead is a read of another value than the one before it in the same transaction.
+func (h *txnHistory) reportUnexpectedRead(kind AnomalyKind, format string, t, key, before, write int32) {
 	k := &h.keys[key]
 	value := func(write int32) any {
 		if write == none {
@@ -223,8 +223,8 @@ func (h *txnHistory) commitRead(reads [][]versionRead) {
 	}
 }
 
-// writers are the last writes that each committed transaction has for a key.
-func (h *txnHistory) writers(key int32) (writes []int32) {
+// lastWrites are the last writes that each committed transaction has for a key.
+func (h *txnHistory) lastWrites(key int32) (writes []int32) {
 	for _, id := range h.keys[key].appends {
 		if a := &h.appends[id]; h.txns[a.txn].committed && a.next == none {
 			writes = append(writes, id)
@@ -235,7 +235,7 @@ func (h *txnHistory) writers(key int32) (writes []int32) {
 
 // relateVersions finds who comes before whom because of one key.
 func (h *txnHistory) relateVersions(key int32, reads []versionRead, timed bool) {
-	writers := h.writers(key)
+	writers := h.lastWrites(key)
 	slices.SortStableFunc(reads, func(a, b versionRead) int { return cmp.Compare(a.write, b.write) })
 	seen := make(map[int32][]versionRead) // by the write
 	for len(reads) > 0 {
@@ -251,17 +251,17 @@ func (h *txnHistory) relateVersions(key int32, reads []versionRead, timed bool) 
 		} else {
 			for _, r := range same {
 				if from := h.appends[version].txn; from != r.txn {
-					h.edge(from, r.txn, edgeWR, version)
+					h.addEdge(from, r.txn, edgeWR, version)
 				}
 				if r.own != none {
 					if from := h.appends[version].txn; from != r.txn {
-						h.edge(from, r.txn, edgeWW, r.own)
+						h.addEdge(from, r.txn, edgeWW, r.own)
 					}
 					over = append(over, r.own)
 				}
 			}
 		}
-		h.overwrite(same, over)
+		h.orderReadersBeforeWriters(same, over)
 		if version != none && h.appends[version].next == none {
 			seen[version] = same
 		}
@@ -283,11 +283,11 @@ func (h *txnHistory) relateVersions(key int32, reads []versionRead, timed bool) 
 		}
 		versions = append(versions, v)
 	}
-	h.inTime(versions)
+	h.orderVersionsByTime(versions)
 }
 
-// overwrite puts those who read a version before those who wrote a later one.
-func (h *txnHistory) overwrite(reads []versionRead, over []int32) {
+// orderReadersBeforeWriters puts those who read a version before those who wrote a later one.
+func (h *txnHistory) orderReadersBeforeWriters(reads []versionRead, over []int32) {
 	var readers, both, mine, others []int32
 	h.round++
 	for _, r := range reads {
@@ -298,13 +298,13 @@ func (h *txnHistory) overwrite(reads []versionRead, over []int32) {
 			h.stamp[r.txn] = h.round
 		}
 	}
-	h.bipartite(readers, over, edgeRW)
+	h.addBipartiteEdges(readers, over, edgeRW)
 	for _, id := range over {
 		if h.stamp[h.appends[id].txn] != h.round {
 			others = append(others, id)
 		}
 	}
-	h.bipartite(both, others, edgeFirst)
+	h.addBipartiteEdges(both, others, edgeFirst)
 	if len(mine) > 1 { // any two of these will do
 		a, b := &h.appends[mine[0]], &h.appends[mine[1]]
 		k := &h.keys[a.key]
@@ -324,8 +324,8 @@ type heldVersion struct {
 	still uint64
 }
 
-// inTime orders versions by the clock: one that was there by some time came before one that was still there later.
-func (h *txnHistory) inTime(versions []heldVersion) {
+// orderVersionsByTime orders versions by the clock: one that was there by some time came before one that was still there later.
+func (h *txnHistory) orderVersionsByTime(versions []heldVersion) {
 	slices.SortFunc(versions, func(a, b heldVersion) int {
 		return cmp.Or(cmp.Compare(a.still, b.still), cmp.Compare(a.write, b.write))
 	})
@@ -342,14 +342,14 @@ func (h *txnHistory) inTime(versions []heldVersion) {
 		for j := from; j < len(versions) && versions[j].still <= end; j++ {
 			if j != i {
 				end = min(end, versions[j].by)
-				h.later(v, versions[j].write)
+				h.orderBeforeVersion(v, versions[j].write)
 			}
 		}
 	}
 }
 
-// later puts the writer and the readers of a version before the one who wrote a later one.
-func (h *txnHistory) later(v *heldVersion, write int32) {
+// orderBeforeVersion puts the writer and the readers of a version before the one who wrote a later one.
+func (h *txnHistory) orderBeforeVersion(v *heldVersion, write int32) {
 	to := h.appends[write].txn
 	if from := h.appends[v.write].txn; from != to {
 		h.timed = append(h.timed, txnEdge{from: from, to: to, why: write, kind: edgeWW, basis: clockOrder})

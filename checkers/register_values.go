@@ -21,8 +21,8 @@ type joint struct{ value, text int32 }
 // valuesOf are those that the key of these calls may hold, which holds first in the beginning.
 func valuesOf(first Value, calls []call) *keyValues {
 	v := &keyValues{numbers: make(map[Value]int32), others: none}
-	v.number(first)
-	v.number(Value{})
+	v.numberValue(first)
+	v.numberValue(Value{})
 	var lengths []int // of the texts that are appended
 	for i := range calls {
 		if text, ok := appends(&calls[i]); ok {
@@ -57,7 +57,7 @@ func (v *keyValues) nameAll(first Value, calls []call, lengths []int) {
 		if _, known := v.numbers[value]; !known {
 			named = append(named, value)
 		}
-		return v.number(value)
+		return v.numberValue(value)
 	}
 	for i := range calls {
 		if value, ok := read(&calls[i]); ok {
@@ -81,16 +81,16 @@ func (v *keyValues) nameAll(first Value, calls []call, lengths []int) {
 				continue
 			}
 			v.appends[text] = number
-			v.joined[joint{name(Value{before, true}), number}] = v.number(value)
+			v.joined[joint{name(Value{before, true}), number}] = v.numberValue(value)
 			if before == "" {
-				v.joined[joint{v.number(Value{}), number}] = v.number(value)
+				v.joined[joint{v.numberValue(Value{}), number}] = v.numberValue(value)
 			}
 		}
 	}
 }
 
-// number is that of a value; a new one, if it has none.
-func (v *keyValues) number(value Value) int32 {
+// numberValue is that of a value; a new one, if it has none.
+func (v *keyValues) numberValue(value Value) int32 {
 	n, known := v.numbers[value]
 	if !known {
 		n = int32(len(v.texts))
@@ -104,11 +104,11 @@ func (v *keyValues) written(value Value) int32 {
 	if _, known := v.numbers[value]; !known && v.others != none {
 		return v.others
 	}
-	return v.number(value)
+	return v.numberValue(value)
 }
 
-// after is what the key holds after a deed.
-func (v *keyValues) after(d *deed, value int32) int32 {
+// valueAfter is what the key holds after a deed.
+func (v *keyValues) valueAfter(d *deed, value int32) int32 {
 	switch d.leaves {
 	case unchanged:
 		return value
@@ -132,12 +132,12 @@ func deedsOf(first Value, calls []call) (deeds []deed, values *keyValues) {
 }
 
 func (v *keyValues) deed(c *call) deed {
-	absent := v.number(Value{})
+	absent := v.numberValue(Value{})
 	d := deed{leaves: unchanged, kind: none}
 	switch o := c.input.(type) {
 	case Get:
 		if found, told := c.output.(Value); told {
-			d.needs, d.value = exactly, v.number(found)
+			d.needs, d.value = exactly, v.numberValue(found)
 		}
 	case Put:
 		d.leaves = v.written(Value{o.Text, true})
@@ -149,7 +149,7 @@ func (v *keyValues) deed(c *call) deed {
 		}
 		d.value, d.leaves = text, extended
 	case appendTo:
-		d.needs, d.value = exactly, v.number(Value{o.before, o.before != ""})
+		d.needs, d.value = exactly, v.numberValue(Value{o.before, o.before != ""})
 		d.leaves = v.written(Value{o.before + o.Text, true})
 	case Delete:
 		switch deleted, told := c.output.(Deleted); {
@@ -162,7 +162,7 @@ func (v *keyValues) deed(c *call) deed {
 		}
 	default:
 		from, to, _ := swapOf(c.input)
-		d.needs, d.value = exactly, v.number(from)
+		d.needs, d.value = exactly, v.numberValue(from)
 		if c.output == any(Swapped(false)) {
 			d.needs = otherThan
 		} else if from != to {

@@ -222,13 +222,13 @@ func Transactions(o TxnOptions, ops []*sim.Op) TxnReport {
 		h.settle(int32(k))
 	}
 	for k := range h.keys {
-		h.relate(int32(k))
+		h.relateByKey(int32(k))
 	}
 	switch {
 	case o.Level == StrictSerializable:
-		h.inOrder(RealTime)
+		h.addOrderEdges(RealTime)
 	case o.Sessions:
-		h.inOrder(SessionOrder)
+		h.addOrderEdges(SessionOrder)
 	}
 	h.cycles()
 	return h.report(o)
@@ -305,7 +305,7 @@ func (r *TxnReport) Result() Result {
 				result.Ops = append(result.Ops, op)
 			}
 		}
-		table(&b, rows)
+		writeTable(&b, rows)
 	}
 	slices.SortFunc(result.Ops, byInvocation)
 	result.Shown = shown

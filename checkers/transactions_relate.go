@@ -7,8 +7,8 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// relate finds who comes before whom because of one key.
-func (h *txnHistory) relate(key int32) {
+// relateByKey finds who comes before whom because of one key.
+func (h *txnHistory) relateByKey(key int32) {
 	k := &h.keys[key]
 	order := make([]int32, 0, k.settled) // of committed appends
 	upTo := make([]int32, k.settled+1)   // by place: how many of these are before it
@@ -22,7 +22,7 @@ func (h *txnHistory) relate(key int32) {
 	end := int32(len(order))
 	for i := int32(1); i < end; i++ {
 		if writer(i-1) != writer(i) {
-			h.edge(writer(i-1), writer(i), edgeWW, order[i])
+			h.addEdge(writer(i-1), writer(i), edgeWW, order[i])
 			continue
 		}
 		if a, b := &h.appends[order[i-1]], &h.appends[order[i]]; a.seq > b.seq {
@@ -39,8 +39,8 @@ func (h *txnHistory) relate(key int32) {
 		disputed := len(r.list) > k.settled
 		next := upTo[min(len(r.list), k.settled)]
 		if next > 0 && writer(next-1) != r.txn {
-			h.edge(writer(next-1), r.txn, edgeWR, order[next-1])
-			if !disputed && h.intermediate(k, r, &h.appends[order[next-1]]) {
+			h.addEdge(writer(next-1), r.txn, edgeWR, order[next-1])
+			if !disputed && h.isIntermediateRead(k, r, &h.appends[order[next-1]]) {
 				continue
 			}
 		}
@@ -49,16 +49,16 @@ func (h *txnHistory) relate(key int32) {
 		case next == end:
 			whole = append(whole, r.txn)
 		case writer(next) != r.txn: // its own next one comes before others by ww
-			h.edge(r.txn, writer(next), edgeRW, order[next])
-			h.lost(k, r, order[next])
+			h.addEdge(r.txn, writer(next), edgeRW, order[next])
+			h.findLostUpdate(k, r, order[next])
 		}
 	}
 	h.relateUnread(k, order, whole)
 }
 
-// intermediate tells whether a list was read with this append, but without the next one of the same transaction. That is
+// isIntermediateRead tells whether a list was read with this append, but without the next one of the same transaction. That is
 // no rw: it would name again what is wrong already.
-func (h *txnHistory) intermediate(k *listKey, r *listRead, a *listAppend) bool {
+func (h *txnHistory) isIntermediateRead(k *listKey, r *listRead, a *listAppend) bool {
 	if a.next == none {
 		return false
 	}
@@ -73,9 +73,9 @@ func (h *txnHistory) intermediate(k *listKey, r *listRead, a *listAppend) bool {
 	return true
 }
 
-// lost looks for a lost update: a transaction read a list without this element, and appended to it after it (P4 of
+// findLostUpdate looks for a lost update: a transaction read a list without this element, and appended to it after it (P4 of
 // Berenson et al., "A Critique of ANSI SQL Isolation Levels", SIGMOD 1995).
-func (h *txnHistory) lost(k *listKey, r *listRead, missed int32) {
+func (h *txnHistory) findLostUpdate(k *listKey, r *listRead, missed int32) {
 	if r.first == none || r.own > 0 {
 		return
 	}
@@ -106,7 +106,7 @@ func (h *txnHistory) relateUnread(k *listKey, order, whole []int32) {
 		last := h.appends[order[len(order)-1]].txn
 		for _, id := range unread {
 			if t := h.appends[id].txn; t != last {
-				h.edge(last, t, edgeWW, id)
+				h.addEdge(last, t, edgeWW, id)
 			}
 		}
 	}
@@ -126,7 +126,7 @@ func (h *txnHistory) relateUnread(k *listKey, order, whole []int32) {
 			h.stamp[t] = h.round
 		}
 	}
-	h.bipartite(readers, unread, edgeRW)
+	h.addBipartiteEdges(readers, unread, edgeRW)
 	if len(both) == 0 {
 		return
 	}
@@ -138,7 +138,7 @@ func (h *txnHistory) relateUnread(k *listKey, order, whole []int32) {
 			mine = append(mine, id)
 		}
 	}
-	h.bipartite(both, others, edgeFirst)
+	h.addBipartiteEdges(both, others, edgeFirst)
 	if len(mine) > 1 { // any two of these will do
 		a, b := &h.appends[mine[0]], &h.appends[mine[1]]
 		h.find(LostUpdate, 2, func() (string, []int32) {
@@ -148,27 +148,27 @@ func (h *txnHistory) relateUnread(k *listKey, order, whole []int32) {
 	}
 }
 
-// bipartite has an edge from each of these transactions to that of each of these appends; no transaction is in both.
-func (h *txnHistory) bipartite(readers, unread []int32, kind edgeKind) {
+// addBipartiteEdges has an edge from each of these transactions to that of each of these appends; no transaction is in both.
+func (h *txnHistory) addBipartiteEdges(readers, unread []int32, kind edgeKind) {
 	if len(readers) < 2 || len(unread) < 2 {
 		for _, t := range readers {
 			for _, id := range unread {
-				h.edge(t, h.appends[id].txn, kind, id)
+				h.addEdge(t, h.appends[id].txn, kind, id)
 			}
 		}
 		return
 	}
-	between := h.helper()
+	between := h.addHelperNode()
 	for _, t := range readers {
-		h.edge(t, between, kind, none)
+		h.addEdge(t, between, kind, none)
 	}
 	for _, id := range unread {
-		h.edge(between, h.appends[id].txn, edgeOn, id)
+		h.addEdge(between, h.appends[id].txn, edgeOn, id)
 	}
 }
 
-// inOrder puts transactions after those that ended before they began: all of them, or those of one client.
-func (h *txnHistory) inOrder(order TxnOrder) {
+// addOrderEdges puts transactions after those that ended before they began: all of them, or those of one client.
+func (h *txnHistory) addOrderEdges(order TxnOrder) {
 	h.order = order
 	byClient := make([]int32, 0, len(h.txns))
 	for t := range h.txns {
@@ -177,7 +177,7 @@ func (h *txnHistory) inOrder(order TxnOrder) {
 		}
 	}
 	if order == RealTime {
-		h.chain(byClient)
+		h.chainByTime(byClient)
 		return
 	}
 	client := func(t int32) sim.NodeID { return h.txns[t].op.Client }
@@ -187,14 +187,14 @@ func (h *txnHistory) inOrder(order TxnOrder) {
 		for n < len(byClient) && client(byClient[n]) == client(byClient[0]) {
 			n++
 		}
-		h.chain(byClient[:n])
+		h.chainByTime(byClient[:n])
 		byClient = byClient[n:]
 	}
 }
 
-// chain orders transactions, which are sorted by invocation, by a chain of instants: one leads from the instant before it
+// chainByTime orders transactions, which are sorted by invocation, by a chain of instants: one leads from the instant before it
 // began to the one after it ended. So the edges are as many as the transactions, and not as their pairs.
-func (h *txnHistory) chain(begin []int32) {
+func (h *txnHistory) chainByTime(begin []int32) {
 	var ended []int32 // in order of completion; an unknown outcome may have taken effect at any time
 	for _, t := range begin {
 		if h.txns[t].op.Outcome == sim.OK {
@@ -210,26 +210,26 @@ func (h *txnHistory) chain(begin []int32) {
 		}
 		if n > 0 {
 			before := instant
-			instant = h.helper()
+			instant = h.addHelperNode()
 			if before != none {
-				h.edge(before, instant, edgeOn, none)
+				h.addEdge(before, instant, edgeOn, none)
 			}
 			for _, e := range ended[:n] {
-				h.edge(e, instant, edgeOrder, none)
+				h.addEdge(e, instant, edgeOrder, none)
 			}
 			ended = ended[n:]
 		}
 		if instant != none {
-			h.edge(instant, t, edgeOn, none)
+			h.addEdge(instant, t, edgeOn, none)
 		}
 	}
 }
 
-func (h *txnHistory) edge(from, to int32, kind edgeKind, why int32) {
+func (h *txnHistory) addEdge(from, to int32, kind edgeKind, why int32) {
 	h.edges = append(h.edges, txnEdge{from: from, to: to, why: why, kind: kind})
 }
 
-func (h *txnHistory) helper() int32 {
+func (h *txnHistory) addHelperNode() int32 {
 	h.helpers++
 	return int32(len(h.txns)) + h.helpers - 1
 }

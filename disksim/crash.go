@@ -311,7 +311,7 @@ func (s *settling) byUnit(unit int64) {
 		s.resize(follows)
 	}
 	if s.blocks != nil {
-		s.expose(base, unit)
+		s.exposeStaleBlocks(base, unit)
 	}
 }
 

@@ -79,7 +79,7 @@ func (d *Disk) apply(c *change) {
 		c.to.durable = c.ino
 	}
 	if d.config.Stale && removed != nil {
-		d.recycle(removed)
+		d.recycleBlocks(removed)
 	}
 }
 
@@ -127,7 +127,7 @@ func (d *Disk) Synced(token uint64, _ error) {
 	s := d.syncing[i]
 	d.syncing = append(d.syncing[:i], d.syncing[i+1:]...)
 	if s.failure != none {
-		d.failed(&s)
+		d.applySyncFailure(&s)
 		return
 	}
 	d.stats.Syncs++
@@ -141,7 +141,7 @@ func (d *Disk) Synced(token uint64, _ error) {
 		d.syncedNames(s.upto)
 	}
 	if !s.all && !s.waited {
-		d.tidy()
+		d.forgetCleanFiles()
 	}
 }
 
@@ -189,7 +189,7 @@ func (d *Disk) syncedNames(upto uint64) {
 // begin draws the latency and the outcome of a sync that is issued now. A fault changes neither draw, nor any other.
 func (d *Disk) begin(s *syncing) (latency time.Duration) {
 	if d.config.Aftermath == EvictPages {
-		d.evict()
+		d.evictPages()
 	}
 	k := d.drawn
 	d.drawn++
@@ -202,7 +202,7 @@ func (d *Disk) begin(s *syncing) (latency time.Duration) {
 		d.stats.SlowSyncs++
 	}
 	d.token++
-	s.token, s.upto, s.failure = d.token, d.issued, d.outcome(k)
+	s.token, s.upto, s.failure = d.token, d.issued, d.drawSyncOutcome(k)
 	if s.failure != none {
 		d.stats.SyncErrors++
 	}
@@ -283,7 +283,7 @@ func (v *view) Open(name string) sim.File {
 	}
 	f := &file{view: v, entry: v.disk.entry(name)}
 	f.opened = true
-	f.meet()
+	f.bindInode()
 	return f
 }
 
@@ -361,7 +361,7 @@ func (v *view) sync(s syncing) error {
 		return sim.ErrVoid
 	}
 	if err != nil {
-		d.failed(&s)
+		d.applySyncFailure(&s)
 	}
 	return err
 }
@@ -528,13 +528,13 @@ func (f *file) Sync() error {
 	case f.live == nil:
 		return sim.ErrNotExist
 	}
-	f.meet()
-	if f.mustTell() {
-		return f.tell()
+	f.bindInode()
+	if f.hasUnreportedFailure() {
+		return f.reportFailure()
 	}
 	err := f.view.sync(syncing{ino: f.live, waited: true})
 	if err != nil {
-		f.notice()
+		f.markFailuresReported()
 	}
 	return err
 }

@@ -15,8 +15,8 @@ const (
 	ofJournal         // the data was written, the journal of the file system was not
 )
 
-// outcome draws how the k-th sync of this incarnation ends. Where the data fails, the journal is not written at all.
-func (d *Disk) outcome(k uint64) failure {
+// drawSyncOutcome draws how the k-th sync of this incarnation ends. Where the data fails, the journal is not written at all.
+func (d *Disk) drawSyncOutcome(k uint64) failure {
 	switch {
 	case d.aborted:
 		return ofJournal
@@ -39,9 +39,9 @@ func (d *Disk) errorOf(f failure) error {
 	return sim.ErrIO
 }
 
-// failed is what a failed sync does when it ends. Without its journal the file system is read-only: what is unsynced stays
+// applySyncFailure is what a failed sync does when it ends. Without its journal the file system is read-only: what is unsynced stays
 // so, and the crash that must come decides about it.
-func (d *Disk) failed(s *syncing) {
+func (d *Disk) applySyncFailure(s *syncing) {
 	switch {
 	case s.failure == ofJournal:
 		if !d.readOnly {
@@ -49,31 +49,31 @@ func (d *Disk) failed(s *syncing) {
 			d.stats.ReadOnly++
 		}
 	case s.ino != nil:
-		d.abandon(s.ino, s.upto)
+		d.abandonMutations(s.ino, s.upto)
 		if s.by != nil {
-			s.by.notice()
+			s.by.markFailuresReported()
 		}
 	case s.all:
 		for _, ino := range d.dirty {
-			d.abandon(ino, s.upto)
+			d.abandonMutations(ino, s.upto)
 		}
 	}
 }
 
-// abandon gives up the mutations of a file that a failed sync covered. What another one under way will write is not its loss.
-func (d *Disk) abandon(ino *inode, upto uint64) {
-	if !ino.abandon(d.underway(ino), upto) || d.config.Aftermath == KeepPages {
+// abandonMutations gives up the mutations of a file that a failed sync covered. What another one under way will write is not its loss.
+func (d *Disk) abandonMutations(ino *inode, upto uint64) {
+	if !ino.abandon(d.lastSyncingMutation(ino), upto) || d.config.Aftermath == KeepPages {
 		return
 	}
 	ino.failures++
 	ino.noticed = false
 	if d.config.Aftermath == RevertFiles {
-		d.reread(ino, false)
+		d.rereadFromMedium(ino, false)
 	}
 }
 
-// underway is the last mutation that the syncs under way will make durable in a file.
-func (d *Disk) underway(ino *inode) (upto uint64) {
+// lastSyncingMutation is the last mutation that the syncs under way will make durable in a file.
+func (d *Disk) lastSyncingMutation(ino *inode) (upto uint64) {
 	for _, s := range d.syncing {
 		if s.failure == none && (s.all || s.ino == ino) {
 			upto = max(upto, s.upto)
@@ -82,27 +82,27 @@ func (d *Disk) underway(ino *inode) (upto uint64) {
 	return upto
 }
 
-// evict drops from the page cache what is in it alone, though it counts as written.
-func (d *Disk) evict() {
+// evictPages drops from the page cache what is in it alone, though it counts as written.
+func (d *Disk) evictPages() {
 	for _, ino := range d.dirty {
 		if ino.abandoned {
-			d.reread(ino, true)
+			d.rereadFromMedium(ino, true)
 		}
 	}
 }
 
-// reread has the node see what the medium has in place of what was given up.
-func (d *Disk) reread(ino *inode, sized bool) {
+// rereadFromMedium has the node see what the medium has in place of what was given up.
+func (d *Disk) rereadFromMedium(ino *inode, sized bool) {
 	before := ino.size
-	ino.forgo(sized)
+	ino.undoAbandoned(sized)
 	if ino.gone == 0 {
 		d.used += ino.size - before
 	}
 }
 
-// forgo undoes the mutations that were given up, below those that were not. sized keeps sizes, which are no data: the
+// undoAbandoned undoes the mutations that were given up, below those that were not. sized keeps sizes, which are no data: the
 // journal has them, or will.
-func (ino *inode) forgo(sized bool) {
+func (ino *inode) undoAbandoned(sized bool) {
 	s := settling{inode: ino, log: slices.Clone(ino.log[ino.head:])}
 	s.rewind()
 	ino.forget()
@@ -123,9 +123,9 @@ func (ino *inode) forgo(sized bool) {
 	})
 }
 
-// meet has a handle know the file that its name stands for now: it tells of what fails from here on, and of the last
+// bindInode has a handle know the file that its name stands for now: it tells of what fails from here on, and of the last
 // failure if nobody has been told.
-func (f *file) meet() {
+func (f *file) bindInode() {
 	if f.met == f.live {
 		return
 	}
@@ -135,21 +135,21 @@ func (f *file) meet() {
 	}
 }
 
-// mustTell reports whether the next sync through f tells of an earlier failure, once, and does nothing else.
-func (f *file) mustTell() bool {
+// hasUnreportedFailure reports whether the next sync through f tells of an earlier failure, once, and does nothing else.
+func (f *file) hasUnreportedFailure() bool {
 	return f.disk.config.Aftermath != KeepPages && f.told < f.live.failures
 }
 
-// notice says that the node has been told, through f, of all failures so far.
-func (f *file) notice() { f.told, f.live.noticed = f.live.failures, true }
+// markFailuresReported says that the node has been told, through f, of all failures so far.
+func (f *file) markFailuresReported() { f.told, f.live.noticed = f.live.failures, true }
 
-func (f *file) tell() error {
+func (f *file) reportFailure() error {
 	d := f.disk
 	d.token++
 	if !f.port.Sync(0, d.token, sim.ErrIO) {
 		return sim.ErrVoid
 	}
 	d.stats.SyncErrors++
-	f.notice()
+	f.markFailuresReported()
 	return sim.ErrIO
 }

@@ -19,7 +19,7 @@ func (v *view) Follow(name string) (sim.OpenFile, error) {
 		return nil, sim.ErrNotExist
 	}
 	f := &openFile{file{view: v, entry: &entry{name: name, live: v.disk.entries[i].live}}}
-	f.meet()
+	f.bindInode()
 	return f, nil
 }
 
@@ -33,7 +33,7 @@ func (v *view) Change(moves ...sim.Move) error {
 	case len(moves) == 0:
 		return nil
 	}
-	parts, ok := v.disk.parts(moves)
+	parts, ok := v.disk.resolveMoves(moves)
 	if !ok {
 		return sim.ErrNotExist
 	}
@@ -62,8 +62,8 @@ func (v *view) Change(moves ...sim.Move) error {
 	return nil
 }
 
-// parts looks up the names of moves. It is false if a file to be moved does not exist.
-func (d *Disk) parts(moves []sim.Move) ([]change, bool) {
+// resolveMoves looks up the names of moves. It is false if a file to be moved does not exist.
+func (d *Disk) resolveMoves(moves []sim.Move) ([]change, bool) {
 	parts := make([]change, len(moves))
 	for i, m := range moves {
 		if m.From == "" && m.To == "" {
@@ -93,20 +93,20 @@ func (v *view) StartSyncNames(done sim.Timer) { v.startSync(syncing{names: true}
 func (f *openFile) StartSync(names bool, done sim.Timer) {
 	switch {
 	case f.port == nil:
-	case !f.mustTell():
+	case !f.hasUnreportedFailure():
 		f.startSync(syncing{ino: f.live, names: names, by: f}, done)
 	default:
 		f.disk.token++
 		if f.port.StartSync(0, f.disk.token, sim.ErrIO, done) {
 			f.disk.stats.SyncErrors++
-			f.notice()
+			f.markFailuresReported()
 		}
 	}
 }
 
-// tidy forgets files that are clean, or removed for good, and names that nothing has. A sync of all files, or a boot, does so
+// forgetCleanFiles forgets files that are clean, or removed for good, and names that nothing has. A sync of all files, or a boot, does so
 // as well; but a program may wait for neither. It costs little in the long run: there are twice as many as last time.
-func (d *Disk) tidy() {
+func (d *Disk) forgetCleanFiles() {
 	if len(d.dirty)+len(d.entries) < 2*d.tidied+8 {
 		return
 	}

@@ -10,8 +10,8 @@ import (
 // mostRemoved is how many removed files are remembered for their blocks.
 const mostRemoved = 16
 
-// recycle frees the blocks of a file that is gone from the medium.
-func (d *Disk) recycle(ino *inode) {
+// recycleBlocks frees the blocks of a file that is gone from the medium.
+func (d *Disk) recycleBlocks(ino *inode) {
 	if len(d.removed) == mostRemoved {
 		d.removed = slices.Delete(d.removed, 0, 1)
 	}
@@ -24,8 +24,8 @@ type blocks struct {
 	reached map[int64]bool // the units in which something has been written
 }
 
-// expose shows what new blocks of a file held before, where nothing has been written. size is that of the last sync.
-func (s *settling) expose(size, unit int64) {
+// exposeStaleBlocks shows what new blocks of a file held before, where nothing has been written. size is that of the last sync.
+func (s *settling) exposeStaleBlocks(size, unit int64) {
 	// A sync after a failed one has written whole pages, and what they held before is gone.
 	if slices.ContainsFunc(s.log, func(m mutation) bool { return m.fate != open }) {
 		return
@@ -42,7 +42,7 @@ func (s *settling) expose(size, unit int64) {
 					continue
 				}
 				s.blocks.reached[off/unit] = true
-				held := s.blocks.before(s.draws.At(1<<63 | uint64(page)))
+				held := s.blocks.previousContent(s.draws.At(1<<63 | uint64(page)))
 				s.write(held[off%PageSize:][:min(unit, s.size-off)], off)
 				s.stale++
 			}
@@ -50,8 +50,8 @@ func (s *settling) expose(size, unit int64) {
 	}
 }
 
-// before is what a block held: zeros, bytes of somebody who used the disk before, or a page of a file that was removed.
-func (b *blocks) before(draw uint64) (page [PageSize]byte) {
+// previousContent is what a block held: zeros, bytes of somebody who used the disk before, or a page of a file that was removed.
+func (b *blocks) previousContent(draw uint64) (page [PageSize]byte) {
 	pages := 0
 	for _, ino := range b.removed {
 		pages += ino.pages()

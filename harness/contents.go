@@ -17,7 +17,7 @@ type Count struct {
 
 // Add adds n to the count of a name. The list stays sorted by name.
 func (c *Contents) Add(name string, n int64) {
-	i, ok := c.find(name)
+	i, ok := c.findCount(name)
 	if !ok {
 		*c = slices.Insert(*c, i, Count{Name: name})
 	}
@@ -26,13 +26,13 @@ func (c *Contents) Add(name string, n int64) {
 
 // Get returns the count of a name.
 func (c Contents) Get(name string) int64 {
-	if i, ok := c.find(name); ok {
+	if i, ok := c.findCount(name); ok {
 		return c[i].N
 	}
 	return 0
 }
 
-func (c Contents) find(name string) (int, bool) {
+func (c Contents) findCount(name string) (int, bool) {
 	return slices.BinarySearchFunc(c, name, func(e Count, name string) int { return strings.Compare(e.Name, name) })
 }
 
@@ -56,9 +56,9 @@ type Distribution struct {
 type valueCount struct{ value, times int64 }
 
 // Add counts one run's value.
-func (d *Distribution) Add(value int64) { d.add(value, 1) }
+func (d *Distribution) Add(value int64) { d.addValue(value, 1) }
 
-func (d *Distribution) add(value, times int64) {
+func (d *Distribution) addValue(value, times int64) {
 	d.runs += times
 	d.sum += value * times
 	i, ok := slices.BinarySearchFunc(d.values, value, func(e valueCount, v int64) int {
@@ -79,7 +79,7 @@ func (d *Distribution) add(value, times int64) {
 // Merge adds another sweep's values.
 func (d *Distribution) Merge(o *Distribution) {
 	for _, v := range o.values {
-		d.add(v.value, v.times)
+		d.addValue(v.value, v.times)
 	}
 }
 

@@ -24,12 +24,12 @@ type Covered struct {
 // Situation declares that something can come in the runs of the scenario, and returns what counts each time that it does. A
 // sweep tells of those that never came. That is no failure: what must come is a Sometimes of Checks.
 func (r *Run) Situation(name string) (came func()) {
-	c := r.can(name)
+	c := r.declareCoverage(name)
 	return func() { c.N++ }
 }
 
-// can is the count of something that can come.
-func (r *Run) can(name string) *Count {
+// declareCoverage is the count of something that can come.
+func (r *Run) declareCoverage(name string) *Count {
 	for _, c := range r.covered {
 		if c.Name == name {
 			return c
@@ -42,25 +42,25 @@ func (r *Run) can(name string) *Count {
 
 // coverFacts counts the declared types of facts that servers state.
 func (r *Run) coverFacts() {
-	declared := r.Scenario.facts()
+	declared := r.Scenario.factNames()
 	if len(declared) == 0 {
 		return
 	}
 	for _, fact := range declared {
-		r.can(fact)
+		r.declareCoverage(fact)
 	}
 	r.World.WatchTypes(func(first sim.Fact) func(*sim.Step) {
 		if _, named := sim.Unscoped(first).(sim.Named); named { // each has a name of its own
 			return func(s *sim.Step) {
 				if name := sim.FactName(s.Payload); int(s.Node) <= r.Plan.Nodes && slices.Contains(declared, name) {
-					r.can(name).N++
+					r.declareCoverage(name).N++
 				}
 			}
 		}
 		if !slices.Contains(declared, sim.FactName(first)) {
 			return nil
 		}
-		count := r.can(sim.FactName(first))
+		count := r.declareCoverage(sim.FactName(first))
 		return func(s *sim.Step) {
 			if int(s.Node) <= r.Plan.Nodes {
 				count.N++
@@ -69,14 +69,14 @@ func (r *Run) coverFacts() {
 	})
 }
 
-// roleName is what coverage calls it that somebody has a role.
-func roleName(role string) string { return "role " + role }
+// roleCoverageName is what coverage calls it that somebody has a role.
+func roleCoverageName(role string) string { return "role " + role }
 
 // coverRoles counts how often somebody gets one of the declared roles.
 func (r *Run) coverRoles() {
 	r.had = make(map[string]*Count)
-	for _, role := range r.Scenario.roles() {
-		r.had[role] = r.can(roleName(role))
+	for _, role := range r.Scenario.roleNames() {
+		r.had[role] = r.declareCoverage(roleCoverageName(role))
 	}
 }
 
@@ -88,11 +88,11 @@ func (r *Run) coverOps() {
 	kinds, ops := r.Scenario.Space.OpKinds, r.Plan.Ops
 	came := make([]*Count, len(kinds))
 	for i, k := range kinds {
-		came[i] = r.can(k.Kind)
+		came[i] = r.declareCoverage(k.Kind)
 	}
 	kindOf := make([]int, len(ops)) // its place in kinds, or -1
 	for j := range ops {
-		if kindOf[j] = placeOf(kinds, ops[j].Kind); kindOf[j] >= 0 && clock.Time(ops[j].At) <= r.World.Now() {
+		if kindOf[j] = indexOfOpKind(kinds, ops[j].Kind); kindOf[j] >= 0 && clock.Time(ops[j].At) <= r.World.Now() {
 			came[kindOf[j]].N++
 		}
 	}
@@ -125,14 +125,14 @@ func (r *Run) coverOps() {
 			continue
 		}
 		if !k.Fails {
-			r.can(k.Kind + ": ok").N += ends[i][0]
+			r.declareCoverage(k.Kind + ": ok").N += ends[i][0]
 		}
-		r.can(k.Kind + ": not ok").N += ends[i][1]
+		r.declareCoverage(k.Kind + ": not ok").N += ends[i][1]
 	}
 }
 
-// placeOf finds a kind of operation, or returns -1. slices.IndexFunc would copy each kind for each operation.
-func placeOf(kinds []nemesis.OpKind, name string) int {
+// indexOfOpKind finds a kind of operation, or returns -1. slices.IndexFunc would copy each kind for each operation.
+func indexOfOpKind(kinds []nemesis.OpKind, name string) int {
 	for i := range kinds {
 		if kinds[i].Kind == name {
 			return i
@@ -141,8 +141,8 @@ func placeOf(kinds []nemesis.OpKind, name string) int {
 	return -1
 }
 
-// coverage is all that can come, with a zero for what did not.
-func (r *Run) coverage() Contents {
+// collectCoverage is all that can come, with a zero for what did not.
+func (r *Run) collectCoverage() Contents {
 	list := make(Contents, len(r.covered))
 	for i, c := range r.covered {
 		list[i] = *c
@@ -151,8 +151,8 @@ func (r *Run) coverage() Contents {
 	return list
 }
 
-// cover takes in what came in a run, or in some.
-func (t *Tally) cover(c Covered) {
+// mergeCoverage takes in what came in a run, or in some.
+func (t *Tally) mergeCoverage(c Covered) {
 	i, ok := slices.BinarySearchFunc(t.covered, c.Name, func(e Covered, name string) int { return strings.Compare(e.Name, name) })
 	if !ok {
 		t.covered = slices.Insert(t.covered, i, Covered{Name: c.Name})
@@ -174,17 +174,17 @@ func (t *Tally) Uncovered() (names []string) {
 	return names
 }
 
-// aimless are the facts and roles that faults of the Space wait for, or strike, and that never came: a name that is
+// unreachedTargets are the facts and roles that faults of the Space wait for, or strike, and that never came: a name that is
 // misspelt changes nothing else. Each is said as a property that never held is.
-func (t *Tally) aimless() (names []string) {
+func (t *Tally) unreachedTargets() (names []string) {
 	never := t.Uncovered()
 	for _, fact := range t.Scenario.Space.Facts {
 		if slices.Contains(never, fact) {
 			names = append(names, fmt.Sprintf("a fact %q, which its Space.Facts names", fact))
 		}
 	}
-	for _, role := range t.Scenario.roles() {
-		if slices.Contains(never, roleName(role)) {
+	for _, role := range t.Scenario.roleNames() {
+		if slices.Contains(never, roleCoverageName(role)) {
 			names = append(names, fmt.Sprintf("a node with SetRole(%q), which its Space.Roles names", role))
 		}
 	}

@@ -60,7 +60,7 @@ func (s *Scenario) Confirm(first *Result) (*Failure, error) {
 	}
 	switch {
 	case again.DeepHash != third.DeepHash || again.Hash != third.Hash:
-		f.Divergence, err = diverge(hashes, otherHashes, f.Trace, other.Bytes())
+		f.Divergence, err = findDivergence(hashes, otherHashes, f.Trace, other.Bytes())
 	case again.Hash != first.Hash || again.Steps != first.Steps:
 		f.Divergence = &Divergence{Why: fmt.Sprintf("the first run had hash %016x after %d steps, two runs of its plan had %016x after %d: "+
 			"something outlives a run", first.Hash, first.Steps, again.Hash, again.Steps)}
@@ -70,18 +70,18 @@ func (s *Scenario) Confirm(first *Result) (*Failure, error) {
 
 // Record runs a plan, deeply hashed, and writes its trace to w.
 func (s *Scenario) Record(p nemesis.Plan, o Options, w io.Writer) (*Result, error) {
-	return s.record(p, o, w, nil)
+	return s.recordRun(p, o, w, nil)
 }
 
 // recordHashes is Record; it also returns the deep hash after each step.
 func (s *Scenario) recordHashes(p nemesis.Plan, o Options, w io.Writer) (*Result, []uint64, error) {
 	var h hashing
-	r, err := s.record(p, o, w, &h)
+	r, err := s.recordRun(p, o, w, &h)
 	return r, h.hashes, err
 }
 
-// record is Record; what it records goes by way of h, unless that is nil.
-func (s *Scenario) record(p nemesis.Plan, o Options, w io.Writer, h *hashing) (*Result, error) {
+// recordRun is Record; what it records goes by way of h, unless that is nil.
+func (s *Scenario) recordRun(p nemesis.Plan, o Options, w io.Writer, h *hashing) (*Result, error) {
 	plan, err := json.Marshal(p)
 	if err != nil {
 		return nil, err
@@ -136,11 +136,11 @@ func (s *Scenario) CompareCopies(p nemesis.Plan) (*Divergence, error) {
 	if err != nil {
 		return nil, err
 	}
-	return diverge(a, b, shared.Bytes(), copied.Bytes())
+	return findDivergence(a, b, shared.Bytes(), copied.Bytes())
 }
 
-// names calls clients c1, c2, …
-func names(p nemesis.Plan) map[sim.NodeID]string {
+// clientNames calls clients c1, c2, …
+func clientNames(p nemesis.Plan) map[sim.NodeID]string {
 	m := make(map[sim.NodeID]string, p.Clients)
 	for i := 1; i <= p.Clients; i++ {
 		m[p.ClientNode(i)] = fmt.Sprintf("c%d", i)
@@ -160,8 +160,8 @@ func (h *hashing) Step(s *sim.Step) {
 	h.Observer.Step(s)
 }
 
-// diverge finds the first step in which two recorded runs differ.
-func diverge(a, b []uint64, traceA, traceB []byte) (*Divergence, error) {
+// findDivergence finds the first step in which two recorded runs differ.
+func findDivergence(a, b []uint64, traceA, traceB []byte) (*Divergence, error) {
 	n := 0
 	for n < len(a) && n < len(b) && a[n] == b[n] {
 		n++
@@ -262,7 +262,7 @@ func (f *Failure) Write(w io.Writer, again string) error {
 			return err
 		}
 	}
-	faults, err := f.faults()
+	faults, err := f.listFaults()
 	if err != nil {
 		return err
 	}
@@ -279,7 +279,7 @@ func (f *Failure) WriteLast(w io.Writer, step uint64) error {
 	if err != nil {
 		return err
 	}
-	last, err := past(file, step, shown)
+	last, err := lastCausalSteps(file, step, shown)
 	if err != nil {
 		return err
 	}
@@ -296,9 +296,9 @@ func (f *Failure) WriteLast(w io.Writer, step uint64) error {
 // searched bounds the end of a causal past in which the steps that are printed are looked for.
 const searched = 4096
 
-// past returns the last n steps of the causal past of a step that say something, and the step itself. Syncs say little, and
+// lastCausalSteps returns the last n steps of the causal past of a step that say something, and the step itself. Syncs say little, and
 // so does what goes on in the background, but for what brought a fact about.
-func past(file *trace.Reader, step uint64, n int) ([]trace.Step, error) {
+func lastCausalSteps(file *trace.Reader, step uint64, n int) ([]trace.Step, error) {
 	causal, err := file.Causal()
 	if err != nil {
 		return nil, err
@@ -338,8 +338,8 @@ func past(file *trace.Reader, step uint64, n int) ([]trace.Step, error) {
 // A failure lists the latestFaults before the violation. It adds earlier ones that overlap the violation, up to mostFaults in all.
 const latestFaults, mostFaults = 12, 40
 
-// faults lists the faults that took effect before the violation, with the times at which they did.
-func (f *Failure) faults() (string, error) {
+// listFaults lists the faults that took effect before the violation, with the times at which they did.
+func (f *Failure) listFaults() (string, error) {
 	if len(f.Trace) == 0 {
 		return "", nil
 	}
@@ -347,7 +347,7 @@ func (f *Failure) faults() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	marks, err := marksOf(file, &f.Again.Plan)
+	marks, err := collectMarks(file, &f.Again.Plan)
 	if err != nil {
 		return "", err
 	}
@@ -391,7 +391,7 @@ func handlerStack(stack string) string {
 		lines = lines[i+2:]
 	}
 	if i := slices.IndexFunc(lines, func(l string) bool {
-		return strings.Contains(l, "/sim.(*incarnation)") || strings.Contains(l, "/harness.(*Run).guard")
+		return strings.Contains(l, "/sim.(*incarnation)") || strings.Contains(l, "/harness.(*Run).catchPanic")
 	}); i > 0 {
 		lines = lines[:i]
 	}

@@ -31,11 +31,11 @@ func (s *Scenario) History(h trace.Header, o Options) ([]*sim.Op, error) {
 		return nil, fmt.Errorf("its history takes a run of its plan, and that is another run in this build: hash %016x, deep hash %016x, "+
 			"where the trace has %016x and %016x; use the build that recorded it", r.Hash, r.DeepHash, h.Hash, h.DeepHash)
 	}
-	return s.formed(r.History), nil
+	return s.convertHistory(r.History), nil
 }
 
-// formed are operations in the scenario's Form.
-func (s *Scenario) formed(history []*sim.Op) []*sim.Op {
+// convertHistory are operations in the scenario's Form.
+func (s *Scenario) convertHistory(history []*sim.Op) []*sim.Op {
 	if s.Form == nil {
 		return history
 	}

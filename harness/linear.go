@@ -17,10 +17,10 @@ import (
 // linearizable is the property of scenarios with a Linear.
 const linearizable = "linearizable"
 
-// judgeLinear asks for linearizability. A history that is given up says by which limit.
-func judgeLinear(r *Run) {
+// checkLinearizability asks for linearizability. A history that is given up says by which limit.
+func checkLinearizability(r *Run) {
 	m := r.Scenario.Linear()
-	result := checkers.Linearizable(m, r.Scenario.formed(r.World.History()))
+	result := checkers.Linearizable(m, r.Scenario.convertHistory(r.World.History()))
 	if result.Verdict == checkers.Unknown && len(result.Ops) > 0 {
 		result.Detail += fmt.Sprintf(" (checkers.Model.Budget is %d)", cmp.Or(m.Budget, checkers.DefaultBudget))
 	}
@@ -38,11 +38,11 @@ func (s *Scenario) LinearPage(r *Result, file []byte) ([]byte, error) {
 		return nil, err
 	}
 	h := t.Header()
-	marks, err := marksOf(t, &r.Plan)
+	marks, err := collectMarks(t, &r.Plan)
 	if err != nil {
 		return nil, err
 	}
-	if mark, ok := r.mark(); ok {
+	if mark, ok := r.violationMark(); ok {
 		marks = append(marks, mark)
 	}
 	page := checkers.Page{
@@ -50,12 +50,12 @@ func (s *Scenario) LinearPage(r *Result, file []byte) ([]byte, error) {
 		Name:  h.Name, Marks: marks,
 	}
 	var b bytes.Buffer
-	err = page.Write(&b, s.Linear(), s.formed(r.History))
+	err = page.Write(&b, s.Linear(), s.convertHistory(r.History))
 	return b.Bytes(), err
 }
 
-// mark is the violation, unless it is in the history, where the page finds it itself.
-func (r *Result) mark() (m checkers.Mark, ok bool) {
+// violationMark is the violation, unless it is in the history, where the page finds it itself.
+func (r *Result) violationMark() (m checkers.Mark, ok bool) {
 	if r.Verdict != checkers.Invalid || r.Property == fmt.Sprintf("%v %q", checkers.Always, linearizable) {
 		return m, false
 	}
@@ -102,16 +102,16 @@ type begun struct {
 	checkers.Mark
 }
 
-// marksOf are the faults of a recorded run, what became of its nodes, and who led.
-func marksOf(t *trace.Reader, p *nemesis.Plan) ([]checkers.Mark, error) {
+// collectMarks are the faults of a recorded run, what became of its nodes, and who led.
+func collectMarks(t *trace.Reader, p *nemesis.Plan) ([]checkers.Mark, error) {
 	m := meanwhile{header: t.Header()}
 	if w := m.header.Words; w != nil {
 		for _, role := range w.Roles {
-			m.roles = compile(m.roles, role.Match, role.Role)
+			m.roles = appendRule(m.roles, role.Match, role.Role)
 		}
 		for _, say := range w.Says {
 			if len(say.About) > 0 {
-				m.says = compile(m.says, say.Match, say.About[0])
+				m.says = appendRule(m.says, say.Match, say.About[0])
 			}
 		}
 	}
@@ -124,10 +124,10 @@ func marksOf(t *trace.Reader, p *nemesis.Plan) ([]checkers.Mark, error) {
 		if err != nil {
 			return nil, err
 		}
-		m.step(&s)
+		m.handleStep(&s)
 	}
 	for len(m.open) > 0 {
-		m.end(m.open[0].name)
+		m.endMark(m.open[0].name)
 	}
 	rows := []string{leaderRow, nodeRow, faultRow}
 	slices.SortStableFunc(m.marks, func(a, b checkers.Mark) int {
@@ -142,45 +142,45 @@ func faultName(text string) string {
 	return name
 }
 
-func (m *meanwhile) step(s *trace.Step) {
+func (m *meanwhile) handleStep(s *trace.Step) {
 	m.now = checkers.Moment{Step: s.N, At: s.At}
 	node := m.header.Name(s.Node)
 	switch s.Kind {
 	case sim.KindFault:
-		m.fault(s.Text)
+		m.handleFault(s.Text)
 	case sim.KindCrash:
-		m.spring(node, false)
-		m.end(node + " is paused")
-		m.end(node + " leads")
-		m.begin(nodeRow, downColour, node+" is down", node+" is down", s.Text)
+		m.triggerArmedFaults(node, false)
+		m.endMark(node + " is paused")
+		m.endMark(node + " leads")
+		m.beginMark(nodeRow, downColour, node+" is down", node+" is down", s.Text)
 	case sim.KindBoot:
-		m.end(node + " is down")
+		m.endMark(node + " is down")
 	case sim.KindPause:
-		m.spring(node, true)
-		m.begin(nodeRow, pausedColour, node+" is paused", node+" is paused", s.Text)
+		m.triggerArmedFaults(node, true)
+		m.beginMark(nodeRow, pausedColour, node+" is paused", node+" is paused", s.Text)
 	case sim.KindResume:
-		m.end(node + " is paused")
+		m.endMark(node + " is paused")
 	case sim.KindFact:
-		role, ok := first(m.roles, s.Text)
+		role, ok := applyFirstRule(m.roles, s.Text)
 		if !ok {
 			return
 		}
-		m.end(node + " leads")
+		m.endMark(node + " leads")
 		if role == leading {
-			about, _ := first(m.says, s.Text)
-			m.begin(leaderRow, leaderColour, node+" leads", strings.TrimSpace(node+" leads "+about), s.Text)
+			about, _ := applyFirstRule(m.says, s.Text)
+			m.beginMark(leaderRow, leaderColour, node+" leads", strings.TrimSpace(node+" leads "+about), s.Text)
 		}
 	}
 }
 
-// fault begins and ends faults; those without effect are left out.
-func (m *meanwhile) fault(text string) {
+// handleFault begins and ends faults; those without effect are left out.
+func (m *meanwhile) handleFault(text string) {
 	what, _, moot := strings.Cut(text, " is moot: ")
 	if struck, healed := strings.CutPrefix(what, "Healed "); healed {
 		if i := slices.Index(m.armed, struck); i >= 0 && !slices.ContainsFunc(m.open, func(b begun) bool { return b.name == struck }) {
 			m.armed = slices.Delete(m.armed, i, i+1)
 		}
-		m.end(struck)
+		m.endMark(struck)
 		return
 	}
 	if moot {
@@ -191,9 +191,9 @@ func (m *meanwhile) fault(text string) {
 		return
 	}
 	m.direct = m.now
-	m.begin(faultRow, faultColour, text, text, text)
+	m.beginMark(faultRow, faultColour, text, text, text)
 	if slices.Contains(m.instant, faultName(text)) {
-		m.end(text)
+		m.endMark(text)
 	}
 }
 
@@ -203,8 +203,8 @@ var trap = regexp.MustCompile(`^\w+\{(.+) (?:(?:before|inside|after) sync|before
 // nodeName tells the name of a node from a role.
 var nodeName = regexp.MustCompile(`^[a-z]\d+$`)
 
-// spring begins the armed faults that a crash or a pause of a node carries out.
-func (m *meanwhile) spring(node string, pause bool) {
+// triggerArmedFaults begins the armed faults that a crash or a pause of a node carries out.
+func (m *meanwhile) triggerArmedFaults(node string, pause bool) {
 	m.armed = slices.DeleteFunc(m.armed, func(text string) bool {
 		target := trap.FindStringSubmatch(text)[1]
 		if target != node && nodeName.MatchString(target) || pause != (faultName(text) == "Pause") {
@@ -214,18 +214,18 @@ func (m *meanwhile) spring(node string, pause bool) {
 		if m.direct.Step+1 == m.now.Step && m.direct.At == m.now.At && nemesis.TellingOf(text) != nemesis.TellDamage {
 			return false
 		}
-		m.begin(faultRow, faultColour, text, text, text)
+		m.beginMark(faultRow, faultColour, text, text, text)
 		return true
 	})
 }
 
-func (m *meanwhile) begin(row, colour, name, text, details string) {
+func (m *meanwhile) beginMark(row, colour, name, text, details string) {
 	mark := checkers.Mark{Row: row, From: m.now, Text: text, Details: fmt.Sprintf("%v, step %d: %s", m.now.At, m.now.Step, details), Colour: colour}
 	m.open = append(m.open, begun{name, mark})
 }
 
-// End ends what has begun first of this name, if anything has.
-func (m *meanwhile) end(name string) {
+// endMark ends what has begun first of this name, if anything has.
+func (m *meanwhile) endMark(name string) {
 	i := slices.IndexFunc(m.open, func(l begun) bool { return l.name == name })
 	if i < 0 {
 		return
@@ -236,8 +236,8 @@ func (m *meanwhile) end(name string) {
 	m.open = slices.Delete(m.open, i, i+1)
 }
 
-// compile leaves out what is no expression.
-func compile(rules []rule, match, then string) []rule {
+// appendRule leaves out what is no expression.
+func appendRule(rules []rule, match, then string) []rule {
 	r, err := regexp.Compile(match)
 	if err != nil {
 		return rules
@@ -245,8 +245,8 @@ func compile(rules []rule, match, then string) []rule {
 	return append(rules, rule{r, then})
 }
 
-// first is what the first rule that matches a text makes of it.
-func first(rules []rule, text string) (string, bool) {
+// applyFirstRule is what the first rule that matches a text makes of it.
+func applyFirstRule(rules []rule, text string) (string, bool) {
 	for _, r := range rules {
 		if groups := r.FindStringSubmatchIndex(text); groups != nil {
 			return string(r.ExpandString(nil, r.then, text, groups)), true

@@ -18,7 +18,7 @@ func (s *Scenario) ownNames(p nemesis.Plan) map[sim.NodeID]string {
 
 // nodeNames returns the names of all nodes that are not called n1, n2, …: the clients, and those in s.Names.
 func (s *Scenario) nodeNames(p nemesis.Plan) map[sim.NodeID]string {
-	all := names(p)
+	all := clientNames(p)
 	maps.Copy(all, s.ownNames(p))
 	return all
 }

@@ -46,7 +46,7 @@ func (t *Tally) News(other *Tally) (n News) {
 		}
 	}
 	for name, d := range other.counts {
-		n.States += bits.OnesCount64(d.magnitudes() &^ t.count(name).magnitudes())
+		n.States += bits.OnesCount64(d.magnitudes() &^ t.distributionOf(name).magnitudes())
 	}
 	return n
 }

@@ -40,15 +40,15 @@ func (s *Scenario) Warnings(p nemesis.Plan) []string {
 func (s *Scenario) Check(p nemesis.Plan) error {
 	for i, op := range p.Ops {
 		if kinds := s.Space.OpKinds; !slices.ContainsFunc(kinds, func(k nemesis.OpKind) bool { return k.Kind == op.Kind }) {
-			return fmt.Errorf("ops[%d].kind: %s has no operation %q; %s", i, s.Name, op.Kind, thereAre(kinds, func(k nemesis.OpKind) string { return k.Kind }))
+			return fmt.Errorf("ops[%d].kind: %s has no operation %q; %s", i, s.Name, op.Kind, listChoices(kinds, func(k nemesis.OpKind) string { return k.Kind }))
 		}
 	}
 	for i, e := range p.Faults {
-		if role := nemesis.Role(e.Fault); role != "" && role != nemesis.Emitter && !slices.Contains(s.roles(), role) {
-			return fmt.Errorf("faults[%d].fault.role: nobody is ever %q in %s; %s", i, role, s.Name, thereAre(s.roles(), strconv.Quote))
+		if role := nemesis.Role(e.Fault); role != "" && role != nemesis.Emitter && !slices.Contains(s.roleNames(), role) {
+			return fmt.Errorf("faults[%d].fault.role: nobody is ever %q in %s; %s", i, role, s.Name, listChoices(s.roleNames(), strconv.Quote))
 		}
-		if fact := e.On.Fact; fact != "" && !slices.Contains(s.facts(), fact) {
-			return fmt.Errorf("faults[%d].on.fact: no server of %s states %q; %s", i, s.Name, fact, thereAre(s.facts(), strconv.Quote))
+		if fact := e.On.Fact; fact != "" && !slices.Contains(s.factNames(), fact) {
+			return fmt.Errorf("faults[%d].on.fact: no server of %s states %q; %s", i, s.Name, fact, listChoices(s.factNames(), strconv.Quote))
 		}
 	}
 	if s.Fits != nil {
@@ -57,8 +57,8 @@ func (s *Scenario) Check(p nemesis.Plan) error {
 	return nil
 }
 
-// roles are those of the Space, without "next".
-func (s *Scenario) roles() []string {
+// roleNames are those of the Space, without "next".
+func (s *Scenario) roleNames() []string {
 	var list []string
 	for _, role := range s.Space.Roles {
 		if role = strings.TrimPrefix(role, "next "); !slices.Contains(list, role) {
@@ -68,14 +68,14 @@ func (s *Scenario) roles() []string {
 	return list
 }
 
-// facts are those that faults may wait for, by name.
-func (s *Scenario) facts() []string {
+// factNames are those that faults may wait for, by name.
+func (s *Scenario) factNames() []string {
 	list := slices.Concat(s.Space.Facts, s.Facts)
 	slices.Sort(list)
 	return slices.Compact(list)
 }
 
-func thereAre[T any](list []T, text func(T) string) string {
+func listChoices[T any](list []T, text func(T) string) string {
 	if len(list) == 0 {
 		return "there are none"
 	}

@@ -113,7 +113,7 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 	}
 	r.Net = netsim.New(p.Seed, links)
 	r.World = sim.New(sim.Config{
-		Seed: p.Seed, Network: r.Net, Disk: r.disk, Buggify: p.Buggify, MaxSteps: cmp.Or(o.MaxSteps, s.maxSteps(p)),
+		Seed: p.Seed, Network: r.Net, Disk: r.openDisk, Buggify: p.Buggify, MaxSteps: cmp.Or(o.MaxSteps, s.maxSteps(p)),
 		Observer: o.Observer, Deep: o.Deep, CopyMessages: o.Copy,
 	})
 	defer r.World.Close()
@@ -128,24 +128,24 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 	r.coverFacts()
 	r.coverRoles()
 	stopped := false
-	r.watch.enter(building)
-	if r.guard(s.Build) {
+	r.watch.enterPhase(building)
+	if r.catchPanic(s.Build) {
 		nemesis.Apply(nemesis.Stage{World: r.World, Net: r.Net, Disk: r.Disk, Roles: &r.roles}, p)
-		stopped = r.run(o.UntilStep)
+		stopped = r.runAndCheck(o.UntilStep)
 		if o.over != nil {
 			o.over(r)
 		}
 	}
-	r.count()
+	r.countCommonEvents()
 	r.coverOps()
-	res := r.result(stopped)
+	res := r.buildResult(stopped)
 	res.maxSteps = o.MaxSteps
 	return res
 }
 
-// run runs the world to its end, and judges it, or stops after a step.
-func (r *Run) run(until uint64) (stopped bool) {
-	r.watch.enter(stepping)
+// runAndCheck runs the world to its end, and judges it, or stops after a step.
+func (r *Run) runAndCheck(until uint64) (stopped bool) {
+	r.watch.enterPhase(stepping)
 	for end := r.Scenario.End(r.Plan); !r.over; end = end.Add(LookEvery) {
 		if until > 0 && r.World.RunToStep(until, end) && r.World.Steps() >= until {
 			return true
@@ -155,17 +155,17 @@ func (r *Run) run(until uint64) (stopped bool) {
 		}
 		r.over = r.waits == 0
 	}
-	r.watch.enter(judging)
-	ok := r.Scenario.Judge == nil || r.guard(r.Scenario.Judge)
+	r.watch.enterPhase(judging)
+	ok := r.Scenario.Judge == nil || r.catchPanic(r.Scenario.Judge)
 	if ok && r.Scenario.Linear != nil {
-		r.watch.enter(checking)
-		r.guard(judgeLinear)
+		r.watch.enterPhase(checking)
+		r.catchPanic(checkLinearizability)
 	}
 	return false
 }
 
-// guard makes a panic of Build or Judge a finding of its seed, as one of a node is. It is false if there was one.
-func (r *Run) guard(f func(r *Run)) (ok bool) {
+// catchPanic makes a panic of Build or Judge a finding of its seed, as one of a node is. It is false if there was one.
+func (r *Run) catchPanic(f func(r *Run)) (ok bool) {
 	defer func() {
 		if p := recover(); p != nil {
 			r.panicked = &sim.Violation{Property: sim.PropertyNoPanic, Detail: fmt.Sprint(p), Stack: string(debug.Stack())}
@@ -175,7 +175,7 @@ func (r *Run) guard(f func(r *Run)) (ok bool) {
 	return true
 }
 
-func (r *Run) disk(id sim.NodeID) sim.Storage {
+func (r *Run) openDisk(id sim.NodeID) sim.Storage {
 	if id == r.bystander {
 		return disksim.New(r.Plan.Seed, id, disksim.Config{})
 	}
@@ -259,8 +259,8 @@ func (r *Run) Name(id sim.NodeID) string {
 // QuietFrom is the end of the fault phase: everything is healed.
 func (r *Run) QuietFrom() clock.Time { return clock.Time(r.Plan.Duration) }
 
-// count fills in the counts that every scenario has.
-func (r *Run) count() {
+// countCommonEvents fills in the counts that every scenario has.
+func (r *Run) countCommonEvents() {
 	clients := map[sim.NodeID]bool{} // that got an answer
 	var ok, fail, info int64
 	for _, op := range r.World.History() {
@@ -316,12 +316,12 @@ func (r *Run) count() {
 	}
 }
 
-func (r *Run) result(stopped bool) Result {
+func (r *Run) buildResult(stopped bool) Result {
 	w := r.World
 	res := Result{
 		Scenario: r.Scenario.Name, Seed: r.Plan.Seed, Plan: r.Plan,
 		Steps: w.Steps(), Virtual: w.Now(), Hash: w.Hash(), DeepHash: w.DeepHash(),
-		Contents: r.Contents, Coverage: r.coverage(), Checks: r.Checks, History: w.History(), Stopped: stopped,
+		Contents: r.Contents, Coverage: r.collectCoverage(), Checks: r.Checks, History: w.History(), Stopped: stopped,
 	}
 	verdict := r.Checks.Result()
 	res.Verdict, res.Property, res.Detail = verdict.Verdict, verdict.Property, verdict.Detail
@@ -344,12 +344,12 @@ func (r *Run) result(stopped bool) Result {
 	if res.Verdict == checkers.Invalid && res.Property == verdict.Property {
 		res.Ops = verdict.Witnesses()
 	}
-	r.diagnose(&res, verdict)
+	r.fillSymptom(&res, verdict)
 	if stopped && res.Verdict == checkers.Unknown {
 		res.Verdict, res.Property, res.Detail = checkers.Valid, "", ""
 	}
 	if res.Detail != "" {
-		h := trace.Header{Names: names(r.Plan)}
+		h := trace.Header{Names: clientNames(r.Plan)}
 		res.Detail = Printable(h.Renamed(res.Detail))
 	}
 	res.Expected = res.Verdict == checkers.Valid ||

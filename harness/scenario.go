@@ -108,7 +108,7 @@ func (t *Tally) Remarks() []Remark {
 // RemarksOn returns the remarks that a sweep of just this run would get.
 func (s *Scenario) RemarksOn(r *Result) []Remark {
 	t := NewTally(s)
-	t.add(r)
+	t.addResult(r)
 	return t.Remarks()
 }
 
@@ -166,7 +166,7 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 	base, names := cutVariants(name)
 	i, ok := slices.BinarySearchFunc(r.list, base, func(s *Scenario, name string) int { return strings.Compare(s.Name, name) })
 	if ok {
-		return r.list[i].variants(names)
+		return r.list[i].applyVariants(names)
 	}
 	if r.open != nil && IsFile(base) {
 		s := r.files[base]
@@ -177,7 +177,7 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 			}
 			r.files[base] = s
 		}
-		return s.variants(names)
+		return s.applyVariants(names)
 	}
 	known := make([]string, len(r.list))
 	for i, s := range r.list {
@@ -210,7 +210,7 @@ func (r *Registry) Match(names ...string) ([]*Scenario, error) {
 		for _, s := range r.list {
 			if s.Name == base || strings.HasPrefix(s.Name, strings.TrimSuffix(base, "/")+"/") {
 				found = true
-				s, err := s.variants(names)
+				s, err := s.applyVariants(names)
 				if err != nil {
 					return nil, err
 				}

@@ -62,13 +62,13 @@ func (s *Scenario) Shrink(ctx context.Context, first *Result, o ShrinkOptions) (
 	if first.Steps < shortRun { // what is not as short cannot be like it, and takes long
 		t.options.MaxSteps = min(cmp.Or(first.maxSteps, s.maxSteps(first.Plan)), 10*shortRun)
 	}
-	one := t.trial(first.Plan)
+	one := t.trialFor(first.Plan)
 	one.result, one.fails, one.counted = first, true, true
 	t.bounded = s.Space.Beyond(first.Plan) == nil
-	first.Plan.Shrink(failedAt(first), t.first)
+	first.Plan.Shrink(failedAt(first), t.findFirstFailure)
 	structure := t.structure
-	t.smallest.Plan.Simplify(failedAt(t.smallest), t.first)
-	t.smallest.Plan.Polish(failedAt(t.smallest), t.first)
+	t.smallest.Plan.Simplify(failedAt(t.smallest), t.findFirstFailure)
+	t.smallest.Plan.Polish(failedAt(t.smallest), t.findFirstFailure)
 	failure, err := s.Confirm(t.smallest)
 	if err != nil {
 		return nil, err
@@ -116,8 +116,8 @@ type trial struct {
 	asked   int // the question that it was in, the last time
 }
 
-// trial is the one of a plan.
-func (t *trials) trial(p nemesis.Plan) *trial {
+// trialFor is the one of a plan.
+func (t *trials) trialFor(p nemesis.Plan) *trial {
 	key, err := p.JSON()
 	if err != nil {
 		panic("harness: " + err.Error()) // candidates are valid
@@ -135,14 +135,14 @@ func (t *trials) trial(p nemesis.Plan) *trial {
 	return one
 }
 
-// first is the nemesis.Oracle. It says what running the plans one after the other, up to the first that fails or the end
+// findFirstFailure is the nemesis.Oracle. It says what running the plans one after the other, up to the first that fails or the end
 // of the budget, would say.
-func (t *trials) first(plans []nemesis.Plan) (int, time.Duration) {
+func (t *trials) findFirstFailure(plans []nemesis.Plan) (int, time.Duration) {
 	t.asked++
 	left := t.budget - t.runs
 	var list []*trial // nil for a plan that has come before
 	for _, p := range plans {
-		one := t.trial(p)
+		one := t.trialFor(p)
 		if one.asked == t.asked {
 			list = append(list, nil)
 			continue
@@ -176,15 +176,15 @@ func (t *trials) first(plans []nemesis.Plan) (int, time.Duration) {
 				t.structure = t.runs
 			}
 			t.smallest = one.result
-			t.tell()
+			t.reportProgress()
 			return i, failedAt(one.result)
 		}
 	}
-	t.tell()
+	t.reportProgress()
 	return -1, 0
 }
 
-func (t *trials) tell() {
+func (t *trials) reportProgress() {
 	if t.progress != nil {
 		t.progress(t.runs, &t.smallest.Plan)
 	}
@@ -203,7 +203,7 @@ func (t *trials) runAll(list []*trial) {
 					continue
 				}
 				if one.result == nil {
-					t.run(one)
+					t.runTrial(one)
 				}
 				for last := end.Load(); one.fails && i < last && !end.CompareAndSwap(last, i); last = end.Load() {
 				}
@@ -213,7 +213,7 @@ func (t *trials) runAll(list []*trial) {
 	group.Wait()
 }
 
-func (t *trials) run(one *trial) {
+func (t *trials) runTrial(one *trial) {
 	r := t.scenario.Watched(one.plan, t.options, t.watchdog)
 	one.result, one.fails = &r, r.Verdict == checkers.Invalid && r.Signature() == t.signature
 }

@@ -90,7 +90,7 @@ func (s *Scenario) Sweep(ctx context.Context, o SweepOptions) *Tally {
 	var ended atomic.Bool
 	defer context.AfterFunc(ctx, func() { ended.Store(true) })()
 	take := func(t *Tally, _ int, r *Result) {
-		t.add(r)
+		t.addResult(r)
 		if o.Done != nil {
 			done.Lock()
 			o.Done(r)
@@ -98,7 +98,7 @@ func (s *Scenario) Sweep(ctx context.Context, o SweepOptions) *Tally {
 		}
 	}
 	if o.Until != nil {
-		inTurn := o.inTurn(func() { ended.Store(true) })
+		inTurn := o.countInOrder(func() { ended.Store(true) })
 		take = func(_ *Tally, place int, r *Result) {
 			done.Lock()
 			inTurn(tallies[0], place, r)
@@ -134,15 +134,15 @@ func (s *Scenario) Sweep(ctx context.Context, o SweepOptions) *Tally {
 	return tallies[0]
 }
 
-// inTurn returns a function that takes runs in any order and counts them in that of their places, up to the first that
+// countInOrder returns a function that takes runs in any order and counts them in that of their places, up to the first that
 // ends the sweep.
-func (o *SweepOptions) inTurn(end func()) func(t *Tally, place int, r *Result) {
+func (o *SweepOptions) countInOrder(end func()) func(t *Tally, place int, r *Result) {
 	early, turn, over := make(map[int]*Result), 0, false
 	return func(t *Tally, place int, r *Result) {
 		for early[place] = r; early[turn] != nil && !over; turn++ {
 			r := early[turn]
 			delete(early, turn)
-			t.add(r)
+			t.addResult(r)
 			if o.Done != nil {
 				o.Done(r)
 			}
@@ -164,7 +164,7 @@ func NewTally(s *Scenario) *Tally {
 	return &Tally{Scenario: s, counts: make(map[string]*Distribution)}
 }
 
-func (t *Tally) add(r *Result) {
+func (t *Tally) addResult(r *Result) {
 	t.Seeds++
 	t.Steps += int64(r.Steps)
 	switch r.Verdict {
@@ -180,14 +180,14 @@ func (t *Tally) add(r *Result) {
 	}
 	t.Checks.Add(r.Checks)
 	for _, c := range r.Contents {
-		t.count(c.Name).Add(c.N)
+		t.distributionOf(c.Name).Add(c.N)
 	}
 	for _, c := range r.Coverage {
-		t.cover(Covered{c.Name, c.N, min(c.N, 1)})
+		t.mergeCoverage(Covered{c.Name, c.N, min(c.N, 1)})
 	}
 	t.keepErr(r.Seed, r.Err)
 	if r.Verdict != checkers.Valid && r.Err == nil {
-		t.find(Finding{Signature: r.Signature(), Verdict: r.Verdict, Expected: r.Expected, Runs: 1, Seeds: []uint64{r.Seed}})
+		t.addFinding(Finding{Signature: r.Signature(), Verdict: r.Verdict, Expected: r.Expected, Runs: 1, Seeds: []uint64{r.Seed}})
 	}
 }
 
@@ -201,13 +201,13 @@ func (t *Tally) Merge(o *Tally) {
 	t.Steps += o.Steps
 	t.Checks.Merge(&o.Checks)
 	for name, d := range o.counts {
-		t.count(name).Merge(d)
+		t.distributionOf(name).Merge(d)
 	}
 	for _, c := range o.covered {
-		t.cover(c)
+		t.mergeCoverage(c)
 	}
 	for _, f := range o.Findings {
-		t.find(f)
+		t.addFinding(f)
 	}
 	t.keepErr(o.errSeed, o.Err)
 }
@@ -218,7 +218,7 @@ func (t *Tally) keepErr(seed uint64, err error) {
 	}
 }
 
-func (t *Tally) count(name string) *Distribution {
+func (t *Tally) distributionOf(name string) *Distribution {
 	d := t.counts[name]
 	if d == nil {
 		d = &Distribution{}
@@ -227,7 +227,7 @@ func (t *Tally) count(name string) *Distribution {
 	return d
 }
 
-func (t *Tally) find(f Finding) {
+func (t *Tally) addFinding(f Finding) {
 	i, ok := slices.BinarySearchFunc(t.Findings, f.Signature, func(e Finding, sig string) int {
 		return strings.Compare(e.Signature, sig)
 	})
@@ -292,7 +292,7 @@ func (t *Tally) Missing() []string {
 	}
 	missing := slices.DeleteFunc(t.Checks.Missing(MinSeeds), func(p string) bool { return slices.Contains(t.Scenario.Tripwires, p) })
 	if t.Seeds >= MinSeeds {
-		missing = append(missing, t.aimless()...)
+		missing = append(missing, t.unreachedTargets()...)
 	}
 	return missing
 }

@@ -38,8 +38,8 @@ func (r *Result) becomeAborted(err error) {
 	r.Verdict, r.Expected, r.Property, r.Symptom, r.Detail = checkers.Unknown, false, "", "", Printable(err.Error())
 }
 
-// diagnose fills in the symptom of a violation. checked is the joined result of the run's checks.
-func (r *Run) diagnose(res *Result, checked checkers.Result) {
+// fillSymptom fills in the symptom of a violation. checked is the joined result of the run's checks.
+func (r *Run) fillSymptom(res *Result, checked checkers.Result) {
 	switch {
 	case res.Verdict != checkers.Invalid:
 	case res.Stack != "": // the model itself has panicked

@@ -89,15 +89,15 @@ func (t *Tally) UnmarshalJSON(data []byte) error {
 		if len(one.Seeds) == 0 {
 			return fmt.Errorf("the finding %q has no seeds", f.Signature)
 		}
-		t.find(one)
+		t.addFinding(one)
 	}
 	for name, values := range j.Contents {
 		for _, v := range values {
-			t.count(name).add(v[0], v[1])
+			t.distributionOf(name).addValue(v[0], v[1])
 		}
 	}
 	for _, c := range j.Coverage {
-		t.cover(Covered(c))
+		t.mergeCoverage(Covered(c))
 	}
 	return nil
 }

@@ -25,30 +25,30 @@ var mixes = map[string]func(s nemesis.Space) nemesis.Space{
 // amounts are what a variant may say of the size of plans, as in raft/kv@operations=900 or raft/kv@operations=10x.
 var amounts = map[string]func(s *nemesis.Space, value string) error{
 	"nodes": func(s *nemesis.Space, value string) error {
-		return resize(&s.Nodes, value, "a number of nodes", strconv.Atoi, 1, nemesis.MaxNodes)
+		return resizeRange(&s.Nodes, value, "a number of nodes", strconv.Atoi, 1, nemesis.MaxNodes)
 	},
 	"clients": func(s *nemesis.Space, value string) error {
 		if len(s.OpKinds) == 0 {
 			return errors.New("clients do nothing there")
 		}
-		return resize(&s.Clients, value, "a number of clients", strconv.Atoi, 1, nemesis.MaxNodes)
+		return resizeRange(&s.Clients, value, "a number of clients", strconv.Atoi, 1, nemesis.MaxNodes)
 	},
 	"operations": func(s *nemesis.Space, value string) error {
 		if len(s.OpKinds) == 0 {
 			return errors.New("clients do nothing there")
 		}
-		return resize(&s.Ops, value, "a number of operations", strconv.Atoi, 0, maxOperations)
+		return resizeRange(&s.Ops, value, "a number of operations", strconv.Atoi, 0, maxOperations)
 	},
 	"duration": func(s *nemesis.Space, value string) error {
-		return resize(&s.Duration, value, "a time such as 5m", time.ParseDuration, time.Millisecond, nemesis.MaxDuration)
+		return resizeRange(&s.Duration, value, "a time such as 5m", time.ParseDuration, time.Millisecond, nemesis.MaxDuration)
 	},
 }
 
 // maxOperations is about as many as fit into the file of a plan.
 const maxOperations = 500_000
 
-// resize makes a range one value, or as many times as large as a factor such as 10x says.
-func resize[T int | time.Duration](r *nemesis.Range[T], value, what string, parse func(string) (T, error), least, most T) error {
+// resizeRange makes a range one value, or as many times as large as a factor such as 10x says.
+func resizeRange[T int | time.Duration](r *nemesis.Range[T], value, what string, parse func(string) (T, error), least, most T) error {
 	if digits, ok := strings.CutSuffix(value, "x"); ok {
 		factor, err := strconv.Atoi(digits)
 		if err != nil || factor < 1 {
@@ -75,8 +75,8 @@ func resize[T int | time.Duration](r *nemesis.Range[T], value, what string, pars
 const variantHelp = "there are fixed, all, or a number of nodes, as in raft/kv@fixed or raft/kv@5; and nodes=, clients=, operations= " +
 	"and duration=, with a value or a factor, as in raft/kv@operations=900@duration=10x"
 
-// variant is a scenario with another mix or size. It has a name of its own, so that whatever repeats a run repeats this one.
-func (s *Scenario) variant(name string) (*Scenario, error) {
+// applyVariant is a scenario with another mix or size. It has a name of its own, so that whatever repeats a run repeats this one.
+func (s *Scenario) applyVariant(name string) (*Scenario, error) {
 	other := *s
 	other.Name += "@" + name
 	what, value, sized := strings.Cut(name, "=")
@@ -100,11 +100,11 @@ func (s *Scenario) variant(name string) (*Scenario, error) {
 	return &other, nil
 }
 
-// variants applies all of a name's variants, in turn.
-func (s *Scenario) variants(names []string) (*Scenario, error) {
+// applyVariants applies all of a name's variants, in turn.
+func (s *Scenario) applyVariants(names []string) (*Scenario, error) {
 	for _, name := range names {
 		var err error
-		if s, err = s.variant(name); err != nil {
+		if s, err = s.applyVariant(name); err != nil {
 			return nil, err
 		}
 	}

@@ -81,13 +81,13 @@ func (d *Watchdog) Start(scenario string, seed uint64, w *sim.World) *Watch {
 	d.watches = append(d.watches, watch)
 	if !d.ticking {
 		d.ticking = true
-		time.AfterFunc(d.limit/10, d.tick)
+		time.AfterFunc(d.limit/10, d.checkRuns)
 	}
 	return watch
 }
 
-// enter says what the run is about from now on. A run that nobody watches has no Watch.
-func (w *Watch) enter(p phase) {
+// enterPhase says what the run is about from now on. A run that nobody watches has no Watch.
+func (w *Watch) enterPhase(p phase) {
 	if w != nil {
 		w.phase.Store(uint32(p))
 	}
@@ -103,7 +103,7 @@ func (w *Watch) Stop() {
 	w.dog.watches = slices.DeleteFunc(w.dog.watches, func(o *Watch) bool { return o == w })
 }
 
-func (d *Watchdog) tick() {
+func (d *Watchdog) checkRuns() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.ticking = len(d.watches) > 0; !d.ticking {
@@ -111,8 +111,8 @@ func (d *Watchdog) tick() {
 	}
 	now := time.Now()
 	for _, w := range d.watches {
-		seen := w.look()
-		patience := seen.patience(d.limit)
+		seen := w.sampleProgress()
+		patience := seen.timeout(d.limit)
 		switch {
 		case seen != w.seen:
 			w.seen, w.since = seen, now
@@ -120,14 +120,14 @@ func (d *Watchdog) tick() {
 			stacks := make([]byte, 1<<20)
 			stacks = stacks[:runtime.Stack(stacks, true)]
 			d.watches = nil
-			d.bark(fmt.Sprintf("stuck: %s seed=%d %s\n\n%s", w.scenario, w.seed, w.stuck(patience), stacks))
+			d.bark(fmt.Sprintf("stuck: %s seed=%d %s\n\n%s", w.scenario, w.seed, w.describeHang(patience), stacks))
 			return
 		}
 	}
-	time.AfterFunc(d.limit/10, d.tick)
+	time.AfterFunc(d.limit/10, d.checkRuns)
 }
 
-func (w *Watch) look() sight {
+func (w *Watch) sampleProgress() sight {
 	steps, _, _ := w.world.Where()
 	return sight{phase(w.phase.Load()), w.world.Nodes(), steps, pulse.Beats()}
 }
@@ -139,8 +139,8 @@ const (
 	patientSteps = 1_000_000
 )
 
-// patience is how long a run may be at one point: limit, and as much again for so many nodes or, where it is judged, steps.
-func (s sight) patience(limit time.Duration) time.Duration {
+// timeout is how long a run may be at one point: limit, and as much again for so many nodes or, where it is judged, steps.
+func (s sight) timeout(limit time.Duration) time.Duration {
 	times := 1 + s.nodes/patientNodes
 	if s.phase == judging || s.phase == checking {
 		times += int(s.steps / patientSteps)
@@ -148,8 +148,8 @@ func (s sight) patience(limit time.Duration) time.Duration {
 	return limit * time.Duration(times)
 }
 
-// stuck says where a run hangs.
-func (w *Watch) stuck(patience time.Duration) string {
+// describeHang says where a run hangs.
+func (w *Watch) describeHang(patience time.Duration) string {
 	step, at, node := w.world.Where()
 	switch phase(w.phase.Load()) {
 	case building:

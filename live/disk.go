@@ -48,7 +48,7 @@ const mostOpen = 64
 // openDisk makes the folder if need be. What a process has left that was killed may not be on the medium yet, although the node finds it: so
 // it is synced first.
 func openDisk(path string, sync func(*os.File) error) (*disk, error) {
-	if err := makeFolder(path); err != nil {
+	if err := makeDurableDir(path); err != nil {
 		return nil, err
 	}
 	folder, err := os.Open(path)
@@ -60,32 +60,32 @@ func openDisk(path string, sync func(*os.File) error) (*disk, error) {
 		d.close()
 		return nil, fmt.Errorf("%s is in use by another process: %w", path, err)
 	}
-	if err := d.find(); err != nil {
+	if err := d.syncExistingFiles(); err != nil {
 		d.close()
 		return nil, err
 	}
 	return d, nil
 }
 
-// find looks for the files that are there, and syncs them.
-func (d *disk) find() error {
+// syncExistingFiles looks for the files that are there, and syncs them.
+func (d *disk) syncExistingFiles() error {
 	entries, err := d.folder.ReadDir(-1)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
 		name, err := url.PathUnescape(e.Name())
-		if err != nil || escape(name) != e.Name() || !e.Type().IsRegular() {
+		if err != nil || escapeName(name) != e.Name() || !e.Type().IsRegular() {
 			return fmt.Errorf("%s is not a file of a node", filepath.Join(d.path, e.Name()))
 		}
 		f := &file{name: name}
-		if err := d.use(f); err != nil {
+		if err := d.openFile(f); err != nil {
 			return err
 		}
 		if f.size, err = f.os.Seek(0, io.SeekEnd); err == nil {
 			err = d.sync(f.os)
 		}
-		d.shut(f)
+		d.closeFile(f)
 		if err != nil {
 			return err
 		}
@@ -94,18 +94,18 @@ func (d *disk) find() error {
 	return d.sync(d.folder)
 }
 
-// makeFolder makes a folder that a loss of power leaves there.
-func makeFolder(path string) error {
-	if isFolder(path) {
+// makeDurableDir makes a folder that a loss of power leaves there.
+func makeDurableDir(path string) error {
+	if isDir(path) {
 		return nil
 	}
 	parent := filepath.Dir(path)
 	if parent != path {
-		if err := makeFolder(parent); err != nil {
+		if err := makeDurableDir(parent); err != nil {
 			return err
 		}
 	}
-	if err := os.Mkdir(path, 0o777); err != nil && !isFolder(path) { // another process may just have made it
+	if err := os.Mkdir(path, 0o777); err != nil && !isDir(path) { // another process may just have made it
 		return err
 	}
 	folder, err := os.Open(parent)
@@ -116,13 +116,13 @@ func makeFolder(path string) error {
 	return folder.Sync()
 }
 
-func isFolder(path string) bool {
+func isDir(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
 }
 
-// escape is the name of a node's file in its folder. A node's names may have slashes, but its disk has no folders.
-func escape(name string) string {
+// escapeName is the name of a node's file in its folder. A node's names may have slashes, but its disk has no folders.
+func escapeName(name string) string {
 	name = url.PathEscape(name)
 	if strings.HasPrefix(name, ".") {
 		name = "%2E" + name[1:]
@@ -130,7 +130,7 @@ func escape(name string) string {
 	return name
 }
 
-func (d *disk) place(name string) string { return filepath.Join(d.path, escape(name)) }
+func (d *disk) pathOf(name string) string { return filepath.Join(d.path, escapeName(name)) }
 
 func (d *disk) close() {
 	for _, f := range d.files {
@@ -141,8 +141,8 @@ func (d *disk) close() {
 	d.folder.Close()
 }
 
-// commit makes true what syncs have promised. If it cannot, nobody may hear of what the node has done since.
-func (d *disk) commit() error {
+// commitSyncs makes true what syncs have promised. If it cannot, nobody may hear of what the node has done since.
+func (d *disk) commitSyncs() error {
 	if !d.asked || d.err != nil {
 		return d.err
 	}
@@ -162,21 +162,21 @@ func (d *disk) commit() error {
 	return nil
 }
 
-// complete tells the node of the background syncs that commit has carried out.
-func (d *disk) complete() {
+// completeSyncs tells the node of the background syncs that commit has carried out.
+func (d *disk) completeSyncs() {
 	for _, done := range d.done {
 		d.port.StartSync(0, 0, nil, done)
 	}
 	d.done = d.done[:0]
 }
 
-// change makes room for a change that must not be on the disk without what earlier syncs cover. appends is the file that it appends
+// prepareChange makes room for a change that must not be on the disk without what earlier syncs cover. appends is the file that it appends
 // to, if that is all it does: see the package comment.
-func (d *disk) change(data []byte, appends *file) error {
+func (d *disk) prepareChange(data []byte, appends *file) error {
 	follows := appends != nil && !d.renamed && len(d.dirty) == 1 && d.dirty[0] == appends
 	if d.asked && !follows {
-		if err := d.commit(); err != nil {
-			return explain(err)
+		if err := d.commitSyncs(); err != nil {
+			return translateError(err)
 		}
 	}
 	if !d.port.Write(data) {
@@ -185,50 +185,50 @@ func (d *disk) change(data []byte, appends *file) error {
 	return nil
 }
 
-// use opens a file that exists, or is about to.
-func (d *disk) use(f *file) (err error) {
+// openFile opens a file that exists, or is about to.
+func (d *disk) openFile(f *file) (err error) {
 	if f.os != nil {
 		return nil
 	}
 	if d.open >= mostOpen {
 		for _, f := range d.files {
 			if f.os != nil && !f.dirty {
-				d.shut(f)
+				d.closeFile(f)
 			}
 		}
 	}
-	if f.os, err = os.OpenFile(d.place(f.name), os.O_RDWR|os.O_CREATE, 0o666); err != nil {
+	if f.os, err = os.OpenFile(d.pathOf(f.name), os.O_RDWR|os.O_CREATE, 0o666); err != nil {
 		f.os = nil
-		return explain(err)
+		return translateError(err)
 	}
 	d.open++
 	return nil
 }
 
-func (d *disk) shut(f *file) {
+func (d *disk) closeFile(f *file) {
 	f.os.Close()
 	f.os = nil
 	d.open--
 }
 
-// written notes that a file has changed.
-func (d *disk) written(f *file) {
+// markDirty notes that a file has changed.
+func (d *disk) markDirty(f *file) {
 	if !f.dirty {
 		f.dirty = true
 		d.dirty = append(d.dirty, f)
 	}
 }
 
-// forget is the end of a file whose name is gone.
-func (d *disk) forget(f *file) {
+// forgetFile is the end of a file whose name is gone.
+func (d *disk) forgetFile(f *file) {
 	d.dirty = slices.DeleteFunc(d.dirty, func(dirty *file) bool { return dirty == f })
 	if f.os != nil {
-		d.shut(f)
+		d.closeFile(f)
 	}
 }
 
-// explain gives an error of the machine the meaning that nodes know.
-func explain(err error) error {
+// translateError gives an error of the machine the meaning that nodes know.
+func translateError(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return sim.ErrNotExist
@@ -276,14 +276,14 @@ func (d *disk) Rename(from, to string) error {
 	case from == to:
 		return nil
 	}
-	if err := d.change([]byte(from+"\x00"+to), nil); err != nil {
+	if err := d.prepareChange([]byte(from+"\x00"+to), nil); err != nil {
 		return err
 	}
-	if err := os.Rename(d.place(from), d.place(to)); err != nil {
-		return explain(err)
+	if err := os.Rename(d.pathOf(from), d.pathOf(to)); err != nil {
+		return translateError(err)
 	}
 	if replaced := d.files[to]; replaced != nil {
-		d.forget(replaced)
+		d.forgetFile(replaced)
 	}
 	delete(d.files, from)
 	d.files[to], f.name, d.renamed = f, to, true
@@ -296,13 +296,13 @@ func (d *disk) Remove(name string) error {
 	if f == nil {
 		return sim.ErrNotExist
 	}
-	if err := d.change([]byte(name), nil); err != nil {
+	if err := d.prepareChange([]byte(name), nil); err != nil {
 		return err
 	}
-	if err := os.Remove(d.place(name)); err != nil {
-		return explain(err)
+	if err := os.Remove(d.pathOf(name)); err != nil {
+		return translateError(err)
 	}
-	d.forget(f)
+	d.forgetFile(f)
 	delete(d.files, name)
 	d.renamed = true
 	return nil
@@ -354,15 +354,15 @@ func (h handle) WriteAt(p []byte, off int64) error {
 func (h handle) write(p []byte, off int64) error {
 	d, f := h.disk, h.file()
 	if f == nil {
-		if err := d.change([]byte(h.name), nil); err != nil {
+		if err := d.prepareChange([]byte(h.name), nil); err != nil {
 			return err
 		}
 		f = &file{name: h.name}
-		if err := d.use(f); err != nil {
+		if err := d.openFile(f); err != nil {
 			return err
 		}
 		d.files[h.name], d.renamed = f, true
-		d.written(f)
+		d.markDirty(f)
 	}
 	if len(p) == 0 {
 		return nil
@@ -371,16 +371,16 @@ func (h handle) write(p []byte, off int64) error {
 	if off != f.size {
 		appends = nil
 	}
-	if err := d.change(p, appends); err != nil {
+	if err := d.prepareChange(p, appends); err != nil {
 		return err
 	}
-	if err := d.use(f); err != nil {
+	if err := d.openFile(f); err != nil {
 		return err
 	}
-	d.written(f)
+	d.markDirty(f)
 	if _, err := f.os.WriteAt(p, off); err != nil {
 		_ = f.os.Truncate(f.size) // a part of p may be there; the error tells of the disk anyway
-		return explain(err)
+		return translateError(err)
 	}
 	f.size = max(f.size, off+int64(len(p)))
 	return nil
@@ -391,12 +391,12 @@ func (h handle) ReadAt(p []byte, off int64) (int, error) {
 	if f == nil {
 		return 0, sim.ErrNotExist
 	}
-	if err := h.disk.use(f); err != nil {
+	if err := h.disk.openFile(f); err != nil {
 		return 0, err
 	}
 	n, err := f.os.ReadAt(p, off)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = explain(err)
+		err = translateError(err)
 	}
 	return n, err
 }
@@ -411,15 +411,15 @@ func (h handle) Truncate(size int64) error {
 	case size == f.size:
 		return nil
 	}
-	if err := d.change(nil, nil); err != nil {
+	if err := d.prepareChange(nil, nil); err != nil {
 		return err
 	}
-	if err := d.use(f); err != nil {
+	if err := d.openFile(f); err != nil {
 		return err
 	}
-	d.written(f)
+	d.markDirty(f)
 	if err := f.os.Truncate(size); err != nil {
-		return explain(err)
+		return translateError(err)
 	}
 	f.size = size
 	return nil

@@ -92,7 +92,7 @@ func TestADiskIsAsInASimulation(t *testing.T) {
 				both(func(d sim.Disk) any { return d.Open(name).Sync() })
 			},
 			"sync":   func(*rapid.T) { both(func(d sim.Disk) any { return d.Sync() }) },
-			"commit": func(t *rapid.T) { require.NoError(t, d.commit()) },
+			"commit": func(t *rapid.T) { require.NoError(t, d.commitSyncs()) },
 			"restart": func(t *rapid.T) {
 				d.close()
 				d, err = openDisk(folder, (*os.File).Sync)
@@ -133,7 +133,7 @@ func TestNothingOvertakesASync(t *testing.T) {
 	old, next := node.Open("old"), node.Open("next")
 	require.NoError(t, old.Append([]byte("old")))
 	require.NoError(t, node.Sync())
-	require.NoError(t, d.commit())
+	require.NoError(t, d.commitSyncs())
 	d.sync = noting(d.path, &synced)
 
 	require.NoError(t, next.Append([]byte("new")))
@@ -148,7 +148,7 @@ func TestNothingOvertakesASync(t *testing.T) {
 		require.NoError(t, old.Sync())
 	}
 	assert.Equal(t, []string{"next of [- old]", "n1 of [- old]"}, synced, "once, for the new name")
-	require.NoError(t, d.commit())
+	require.NoError(t, d.commitSyncs())
 	assert.Len(t, synced, 3, "the other syncs are one")
 
 	for _, change := range []func() error{
@@ -164,7 +164,7 @@ func TestNothingOvertakesASync(t *testing.T) {
 		require.NoError(t, change())
 		assert.NotEmpty(t, synced)
 		require.NoError(t, node.Sync())
-		require.NoError(t, d.commit())
+		require.NoError(t, d.commitSyncs())
 	}
 }
 
@@ -174,7 +174,7 @@ func TestManyFiles(t *testing.T) {
 	for i := range 3 * mostOpen {
 		require.NoError(t, node.Open(fmt.Sprint(i)).Append([]byte("x")))
 		require.NoError(t, node.Sync())
-		require.NoError(t, d.commit())
+		require.NoError(t, d.commitSyncs())
 	}
 	assert.LessOrEqual(t, d.open, mostOpen)
 	for _, name := range node.List("") {
@@ -190,7 +190,7 @@ func TestNodesMakeTheirFolderAtOnce(t *testing.T) {
 		shared := filepath.Join(t.TempDir(), "our", "new", "data")
 		var nodes sync.WaitGroup
 		for id := range 8 {
-			nodes.Go(func() { assert.NoError(t, makeFolder(filepath.Join(shared, fmt.Sprint(id)))) })
+			nodes.Go(func() { assert.NoError(t, makeDurableDir(filepath.Join(shared, fmt.Sprint(id)))) })
 		}
 		nodes.Wait()
 	}

@@ -79,27 +79,27 @@ func (w *wire) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
-// talk sends what a link gets, and hands over what comes, until the connection ends.
-func (t *TCP) talk(ctx context.Context, conn net.Conn, l *link) {
+// serveConn sends what a link gets, and hands over what comes, until the connection ends.
+func (t *TCP) serveConn(ctx context.Context, conn net.Conn, l *link) {
 	ctx, end := context.WithCancel(ctx)
 	context.AfterFunc(ctx, func() { conn.Close() })
 	w := &wire{Conn: conn}
 	var reader sync.WaitGroup
 	reader.Go(func() {
 		defer end()
-		if err := t.read(w, l); w.reading == nil {
+		if err := t.readPackets(w, l); w.reading == nil {
 			t.Logf("live: what comes from %s makes no sense: %v", conn.RemoteAddr(), err)
 		}
 	})
-	if err := t.write(ctx, w, l); err != nil && w.writing == nil {
+	if err := t.writePackets(ctx, w, l); err != nil && w.writing == nil {
 		t.fail(err)
 	}
 	end()
 	reader.Wait()
 }
 
-// write sends what the link gets.
-func (t *TCP) write(ctx context.Context, w *wire, l *link) error {
+// writePackets sends what the link gets.
+func (t *TCP) writePackets(ctx context.Context, w *wire, l *link) error {
 	out := bufio.NewWriterSize(w, 1<<16)
 	_, _ = out.WriteString(greeting) // an error stays for Flush
 	encoder := t.Encoder(out)
@@ -120,8 +120,8 @@ func (t *TCP) write(ctx context.Context, w *wire, l *link) error {
 	}
 }
 
-// read hands over what comes.
-func (t *TCP) read(w *wire, l *link) error {
+// readPackets hands over what comes.
+func (t *TCP) readPackets(w *wire, l *link) error {
 	in := bufio.NewReaderSize(w, 1<<16)
 	_ = w.SetReadDeadline(time.Now().Add(stuck))
 	hello := make([]byte, len(greeting))
@@ -140,14 +140,14 @@ func (t *TCP) read(w *wire, l *link) error {
 		}
 		if !known[p.From] {
 			known[p.From] = true
-			t.meet(&p, w, l)
+			t.registerPeer(&p, w, l)
 		}
 		t.receive(p)
 	}
 }
 
-// meet looks at the first packet of a node that comes over a connection.
-func (t *TCP) meet(p *Packet, w *wire, l *link) {
+// registerPeer looks at the first packet of a node that comes over a connection.
+func (t *TCP) registerPeer(p *Packet, w *wire, l *link) {
 	if !slices.Contains(t.nodes, p.To) {
 		t.Logf("live: %s at %s asks for %s, and here is %v: nodes should have the same addresses everywhere", p.From, w.RemoteAddr(), p.To, t.nodes)
 	}

@@ -146,7 +146,7 @@ func randomSeed() uint64 {
 func (p *process) run(ctx context.Context) error {
 	var packets []Packet
 	for {
-		if err := p.release(); err != nil {
+		if err := p.releaseEffects(); err != nil {
 			return err
 		}
 		if len(packets) == 0 {
@@ -189,14 +189,14 @@ func (p *process) setClocks() {
 	}
 }
 
-// release lets all leave that handlers have done since the last time. Nobody may hear of what the disk does not have, nor of an
+// releaseEffects lets all leave that handlers have done since the last time. Nobody may hear of what the disk does not have, nor of an
 // operation that the observer has not written down.
-func (p *process) release() error {
+func (p *process) releaseEffects() error {
 	if v := p.host.World.Violation(); v != nil {
 		return fmt.Errorf("live: %s panicked: %s\n%s", v.Node, v.Detail, v.Stack)
 	}
 	for _, d := range p.disks {
-		if err := d.commit(); err != nil {
+		if err := d.commitSyncs(); err != nil {
 			return fmt.Errorf("live: %w", err)
 		}
 	}
@@ -220,7 +220,7 @@ func (p *process) release() error {
 	clear(p.away)
 	p.sent = p.sent[:0]
 	for _, d := range p.disks {
-		d.complete()
+		d.completeSyncs()
 	}
 	return nil
 }

@@ -63,20 +63,20 @@ func TestNothingLeavesBeforeTheDiskIsDone(t *testing.T) {
 		}
 	}
 	receive("zero") // which makes the file
-	require.NoError(t, p.release())
+	require.NoError(t, p.releaseEffects())
 	assert.Equal(t, []sim.Message{"I have heard zero", "I have zero"}, sent.sent)
 
 	sent.sent, syncs = nil, 0
 	receive("one", "two", "three")
 	assert.Zero(t, syncs)
-	require.NoError(t, p.release())
+	require.NoError(t, p.releaseEffects())
 	assert.Equal(t, 1, syncs, "one for all")
 	assert.Equal(t, []sim.Message{"I have heard one", "I have one", "I have heard two", "I have two", "I have heard three", "I have three"}, sent.sent)
 
 	sent.sent, fails = nil, errors.New("the disk is broken")
 	receive("four")
-	require.ErrorIs(t, p.release(), fails)
-	require.ErrorIs(t, p.release(), fails, "for good")
+	require.ErrorIs(t, p.releaseEffects(), fails)
+	require.ErrorIs(t, p.releaseEffects(), fails, "for good")
 	assert.Empty(t, sent.sent)
 }
 
@@ -95,7 +95,7 @@ func TestNothingLeavesBeforeObserversHaveWrittenItDown(t *testing.T) {
 		Observers: []sim.Observer{flushed{func() error { flushes++; assert.Empty(t, sent.sent); return nil }}},
 	})
 	p.host.Receive(p.now(), 2, 1, "one")
-	require.NoError(t, p.release())
+	require.NoError(t, p.releaseEffects())
 	assert.Len(t, sent.sent, 2)
 	assert.Equal(t, 1, flushes)
 }
@@ -116,7 +116,7 @@ func TestWallClocksFollowTheMachine(t *testing.T) {
 
 func TestAddressesWithoutAHostAreOfThisMachineAlone(t *testing.T) {
 	for address, is := range map[string]string{":7001": "127.0.0.1:7001", "0.0.0.0:7001": "0.0.0.0:7001", "[::1]:7001": "[::1]:7001"} {
-		assert.Equal(t, is, local(address))
+		assert.Equal(t, is, defaultToLoopback(address))
 	}
 }
 

@@ -48,8 +48,8 @@ const (
 
 func init() { gob.Register(sim.Scoped{}) }
 
-// prepare makes a link to each process that has an address.
-func (t *TCP) prepare() {
+// createLinks makes a link to each process that has an address.
+func (t *TCP) createLinks() {
 	t.failed = make(chan error, 1)
 	t.heard = make(map[sim.NodeID]*link)
 	t.peers = make(map[string]*link)
@@ -69,7 +69,7 @@ func (t *TCP) prepare() {
 
 // Send implements Transport.
 func (t *TCP) Send(packets []Packet) {
-	t.once.Do(t.prepare)
+	t.once.Do(t.createLinks)
 	t.lock.Lock()
 	defer t.lock.Unlock()
 	for _, p := range packets {
@@ -81,7 +81,7 @@ func (t *TCP) Send(packets []Packet) {
 
 // Run implements Transport.
 func (t *TCP) Run(ctx context.Context, nodes []sim.NodeID, receive func(Packet)) error {
-	t.once.Do(t.prepare)
+	t.once.Do(t.createLinks)
 	t.nodes, t.receive = nodes, receive
 	listen, own := t.Listen, map[string]bool{}
 	for _, id := range nodes {
@@ -93,16 +93,16 @@ func (t *TCP) Run(ctx context.Context, nodes []sim.NodeID, receive func(Packet))
 	defer t.tasks.Wait()
 	defer end()
 	if listen != "" {
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", local(listen))
+		l, err := new(net.ListenConfig).Listen(ctx, "tcp", defaultToLoopback(listen))
 		if err != nil {
 			return fmt.Errorf("live: %w", err)
 		}
 		context.AfterFunc(ctx, func() { l.Close() })
-		t.tasks.Go(func() { t.accept(ctx, l) })
+		t.tasks.Go(func() { t.acceptConns(ctx, l) })
 	}
 	for address, l := range t.peers {
 		if !own[address] {
-			t.tasks.Go(func() { t.reach(ctx, local(address), l) })
+			t.tasks.Go(func() { t.dialPeer(ctx, defaultToLoopback(address), l) })
 		}
 	}
 	select {
@@ -113,16 +113,16 @@ func (t *TCP) Run(ctx context.Context, nodes []sim.NodeID, receive func(Packet))
 	}
 }
 
-// local is an address that is of this machine alone unless it says otherwise.
-func local(address string) string {
+// defaultToLoopback is an address that is of this machine alone unless it says otherwise.
+func defaultToLoopback(address string) string {
 	if host, port, err := net.SplitHostPort(address); err == nil && host == "" {
 		return net.JoinHostPort("127.0.0.1", port)
 	}
 	return address
 }
 
-// accept talks to all who come.
-func (t *TCP) accept(ctx context.Context, l net.Listener) {
+// acceptConns talks to all who come.
+func (t *TCP) acceptConns(ctx context.Context, l net.Listener) {
 	for {
 		conn, err := l.Accept()
 		if ctx.Err() != nil {
@@ -135,7 +135,7 @@ func (t *TCP) accept(ctx context.Context, l net.Listener) {
 		}
 		t.tasks.Go(func() {
 			l := newLink()
-			t.talk(ctx, conn, l)
+			t.serveConn(ctx, conn, l)
 			t.lock.Lock()
 			defer t.lock.Unlock()
 			maps.DeleteFunc(t.heard, func(_ sim.NodeID, on *link) bool { return on == l })
@@ -143,13 +143,13 @@ func (t *TCP) accept(ctx context.Context, l net.Listener) {
 	}
 }
 
-// reach connects to a process whenever there is something to send to it.
-func (t *TCP) reach(ctx context.Context, address string, l *link) {
+// dialPeer connects to a process whenever there is something to send to it.
+func (t *TCP) dialPeer(ctx context.Context, address string, l *link) {
 	seen, told := time.Now(), false
 	for l.wait(ctx) {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 		if err == nil {
-			t.talk(ctx, conn, l)
+			t.serveConn(ctx, conn, l)
 			seen, told = time.Now(), false
 			continue
 		}

@@ -87,7 +87,7 @@ type Scene struct {
 // that are not about single nodes strike Nobody. near is who has set the fault off, if somebody has. A node that the fault
 // takes out for ever stays out from then on.
 func (on *Scene) aim(e Event, near sim.NodeID, until time.Duration) (heal func()) {
-	if id := endsFor(e); id != sim.Nobody {
+	if id := permanentlyDownNode(e); id != sim.Nobody {
 		defer func() { on.nodes[id].gone = true }()
 	}
 	f, ok := e.Fault.(aimed)

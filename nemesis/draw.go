@@ -111,7 +111,7 @@ func (s Space) draw(t *rapid.T) Plan {
 	}
 	slices.SortStableFunc(p.Faults, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	o := p.outages()
-	p.Faults = slices.DeleteFunc(p.Faults, func(e Event) bool { return o.refuse(e) != "" })
+	p.Faults = slices.DeleteFunc(p.Faults, func(e Event) bool { return o.findContradiction(e) != "" })
 	return p
 }
 

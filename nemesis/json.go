@@ -147,7 +147,7 @@ func (p *Plan) faultFields(c *Codec) {
 	}
 	o := p.outages()
 	for i, e := range p.Faults {
-		if why := o.refuse(e); why != "" {
+		if why := o.findContradiction(e); why != "" {
 			c.within(step{i: place(written, i)}, c.in, func() { c.fail("%s contradicts the plan: %s", e.Fault, why) })
 			return
 		}

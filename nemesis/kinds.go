@@ -47,7 +47,7 @@ func register[F Fault](k Kind[F]) {
 	case !strings.HasPrefix(zero.String(), of.Name()+"{"):
 		refuse("it prints as %s, which does not begin with %s{", zero, of.Name())
 	}
-	added := &kind{k.ofAny(), of.Name()}
+	added := &kind{k.eraseType(), of.Name()}
 	for _, usual := range []FaultKind{{}, {brief: true}} {
 		if err := usual.of(added).check(added.instant()); err != nil {
 			refuse("%v", err)
@@ -63,8 +63,8 @@ func register[F Fault](k Kind[F]) {
 	byType[layout.TypeOf(zero)] = added
 }
 
-// ofAny is the kind with functions that take any Fault.
-func (k Kind[F]) ofAny() Kind[Fault] {
+// eraseType is the kind with functions that take any Fault.
+func (k Kind[F]) eraseType() Kind[Fault] {
 	erased := Kind[Fault]{
 		Name: k.Name, Nodes: max(k.Nodes, 1), Usual: k.Usual, Brief: k.Brief, Late: k.Late,
 		StrikesDown: k.StrikesDown, Pauses: k.Pauses, Story: k.Story,

@@ -19,11 +19,11 @@ type outage struct {
 
 func (p *Plan) outages() *outages { return &outages{nodes: make([]outage, p.Nodes+1)} }
 
-// refuse takes the next fault, or says why one before it contradicts it. A fault needs nodes to be up, or to come back,
+// findContradiction takes the next fault, or says why one before it contradicts it. A fault needs nodes to be up, or to come back,
 // that are out for ever by then; or it is a crash of nodes that are down by another one, at its time or as long as it waits.
 // A crash at a sync, between effects, or after a wait has no one down for sure. All else that overlaps adds up, or is moot
 // by what the run comes to.
-func (o *outages) refuse(e Event) (why string) {
+func (o *outages) findContradiction(e Event) (why string) {
 	for _, id := range needsUp(e.Fault) {
 		if o.nodes[id].out {
 			return fmt.Sprintf("by then %s is out for ever", id)
@@ -36,18 +36,18 @@ func (o *outages) refuse(e Event) (why string) {
 		}
 	}
 	if k.Crashes != nil {
-		if why := o.crash(e, k.Crashes(e.Fault)); why != "" {
+		if why := o.findCrashContradiction(e, k.Crashes(e.Fault)); why != "" {
 			return why
 		}
 	}
-	if id := endsFor(e); id != sim.Nobody && !e.waits() {
+	if id := permanentlyDownNode(e); id != sim.Nobody && !e.waits() {
 		o.nodes[id].out = true
 	}
 	return ""
 }
 
-// crash is refuse for crashes.
-func (o *outages) crash(e Event, atOnce bool) (why string) {
+// findCrashContradiction is refuse for crashes.
+func (o *outages) findCrashContradiction(e Event, atOnce bool) (why string) {
 	whom := e.Fault.(aimed).whom()
 	first, last := whom.Node, whom.Node
 	switch {
@@ -90,8 +90,8 @@ func needsUp(f Fault) []sim.NodeID {
 	return nil
 }
 
-// endsFor is the node that a fault takes out for ever; Nobody if it does not.
-func endsFor(e Event) sim.NodeID {
+// permanentlyDownNode is the node that a fault takes out for ever; Nobody if it does not.
+func permanentlyDownNode(e Event) sim.NodeID {
 	if e.Until == Forever && kindOf(e.Fault).stops() {
 		return e.Fault.(aimed).whom().Node
 	}

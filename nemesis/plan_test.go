@@ -458,7 +458,7 @@ func anyPlan(t *rapid.T) Plan {
 		}
 	}
 	o := p.outages()
-	p.Faults = slices.DeleteFunc(p.Faults, func(e Event) bool { return o.refuse(e) != "" })
+	p.Faults = slices.DeleteFunc(p.Faults, func(e Event) bool { return o.findContradiction(e) != "" })
 	return p
 }
 

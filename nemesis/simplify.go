@@ -16,7 +16,7 @@ func (p Plan) Simplify(at time.Duration, fails Oracle) Plan {
 	for simplified := true; simplified; {
 		before := s.shrunk
 		for _, simpler := range simplifications {
-			s.simplify(simpler)
+			s.simplifyNumbers(simpler)
 		}
 		simplified = s.shrunk > before
 	}
@@ -26,14 +26,14 @@ func (p Plan) Simplify(at time.Duration, fails Oracle) Plan {
 // simplifications make a number that is not negative simpler, or leave it as it is.
 var simplifications = []func(n int64) int64{
 	func(int64) int64 { return 0 },
-	func(n int64) int64 { return rounded(n, 1) },
-	func(n int64) int64 { return rounded(n, 2) },
-	func(n int64) int64 { return rounded(n, (significant(n)+1)/2) },
-	lowered,
+	func(n int64) int64 { return roundDigits(n, 1) },
+	func(n int64) int64 { return roundDigits(n, 2) },
+	func(n int64) int64 { return roundDigits(n, (significantDigits(n)+1)/2) },
+	halveDigits,
 }
 
-// rounded is n with 0 for all digits behind its first ones.
-func rounded(n int64, digits int) int64 {
+// roundDigits is n with 0 for all digits behind its first ones.
+func roundDigits(n int64, digits int) int64 {
 	unit := int64(1)
 	for rest := n; rest >= power(digits); rest /= 10 {
 		unit *= 10
@@ -41,8 +41,8 @@ func rounded(n int64, digits int) int64 {
 	return n / unit * unit
 }
 
-// significant is how many digits n has up to the last that is not 0.
-func significant(n int64) (digits int) {
+// significantDigits is how many digits n has up to the last that is not 0.
+func significantDigits(n int64) (digits int) {
 	for ; n > 0; n /= 10 {
 		if digits > 0 || n%10 != 0 {
 			digits++
@@ -51,8 +51,8 @@ func significant(n int64) (digits int) {
 	return digits
 }
 
-// lowered is n with the half of each digit, unless that is 0.
-func lowered(n int64) int64 {
+// halveDigits is n with the half of each digit, unless that is 0.
+func halveDigits(n int64) int64 {
 	low, unit := int64(0), int64(1)
 	for rest := n; rest > 0; rest /= 10 {
 		low += rest % 10 / 2 * unit
@@ -61,11 +61,11 @@ func lowered(n int64) int64 {
 	return cmp.Or(low, n)
 }
 
-// simplify makes numbers simpler in one way: all at once, then halves of them, quarters, and so on down to single ones.
-func (s *shrinking) simplify(simpler func(int64) int64) {
+// simplifyNumbers makes numbers simpler in one way: all at once, then halves of them, quarters, and so on down to single ones.
+func (s *shrinking) simplifyNumbers(simpler func(int64) int64) {
 	for size := len(s.plan.numbers()); size > 0; size /= 2 {
 		for from := 0; from < len(s.plan.numbers()); {
-			chunks := s.chunks(simpler, from, size)
+			chunks := s.simplifyChunks(simpler, from, size)
 			i := s.try(len(chunks), func(i int) Plan { return chunks[i].plan })
 			if i < 0 {
 				break
@@ -81,8 +81,8 @@ type chunk struct {
 	end  int
 }
 
-// chunks makes size numbers simpler at a time, of those from one on that can be.
-func (s *shrinking) chunks(simpler func(int64) int64, from, size int) (all []chunk) {
+// simplifyChunks makes size numbers simpler at a time, of those from one on that can be.
+func (s *shrinking) simplifyChunks(simpler func(int64) int64, from, size int) (all []chunk) {
 	was := s.plan.numbers()
 	is, changed := slices.Clone(was), 0
 	for i := from; i < len(was); i++ {

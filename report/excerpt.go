@@ -43,9 +43,9 @@ func (s *story) excerpt(text string, most int) string {
 	return short
 }
 
-// apart says where two long values in a text differ, what was read and what should have been: a reader would not find it. It is
+// describeDifference says where two long values in a text differ, what was read and what should have been: a reader would not find it. It is
 // empty where there are no two.
-func apart(text string) string {
+func describeDifference(text string) string {
 	const long = 60
 	var values []string
 	for i, part := range strings.Split(text, `"`) {

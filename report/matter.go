@@ -9,31 +9,31 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// matter finds what the violation is about: the operations that show it; or its own step, and what its text names.
-func (s *story) matter() {
+// findSubjects finds what the violation is about: the operations that show it; or its own step, and what its text names.
+func (s *story) findSubjects() {
 	for _, step := range s.header.Ops {
-		if ask := s.find(step); ask != nil {
+		if ask := s.findStep(step); ask != nil {
 			s.witnesses = append(s.witnesses, ask)
 		}
 	}
 	if len(s.witnesses) == 0 {
-		s.text()
+		s.findSubjectsInText()
 		return
 	}
 	s.end = 0
 	for _, ask := range s.witnesses {
-		s.operation(ask)
+		s.includeOperation(ask)
 		for _, word := range tokens(ask.say) {
 			s.named[word] = true
 		}
 	}
 	for _, tr := range s.evidence() {
-		s.track(tr)
+		s.includeTrail(tr)
 	}
 }
 
-// text finds the nodes and subjects that the violation's text names, and what its step is about.
-func (s *story) text() {
+// findSubjectsInText finds the nodes and subjects that the violation's text names, and what its step is about.
+func (s *story) findSubjectsInText() {
 	nodes := map[string]sim.NodeID{}
 	for id := sim.NodeID(1); int(id) <= len(s.header.Names)+64; id++ {
 		nodes[s.header.Name(id)] = id
@@ -46,20 +46,20 @@ func (s *story) text() {
 		}
 	}
 	s.central[s.header.Node] = true
-	if own := s.find(s.header.Step); own != nil {
-		s.tell(own, 0)
-		about := slices.DeleteFunc(slices.Clone(own.about), func(about string) bool { return !s.names(about) })
+	if own := s.findStep(s.header.Step); own != nil {
+		s.includeStep(own, 0)
+		about := slices.DeleteFunc(slices.Clone(own.about), func(about string) bool { return !s.namesSubject(about) })
 		if len(about) == 0 {
 			about = own.about
 		}
-		s.concerns(about)
+		s.addSubjects(about)
 	}
 	quoted := map[string]bool{}
 	for _, t := range s.steps {
 		for _, about := range t.about {
 			if s.named[lastWord(about)] {
 				s.subjects[about] = true
-			} else if s.quotes(about) {
+			} else if s.quotesSubject(about) {
 				quoted[about] = true
 			}
 		}
@@ -69,34 +69,34 @@ func (s *story) text() {
 			s.subjects[about] = true
 		}
 	}
-	s.narrow()
+	s.dropBroadSubjects()
 }
 
-// sent tells what the sender said as it sent the message whose handler violates.
-func (s *story) sent() {
+// includeSenderFacts tells what the sender said as it sent the message whose handler violates.
+func (s *story) includeSenderFacts() {
 	if s.brought.N == 0 {
 		return
 	}
 	for _, t := range s.steps {
 		if t.Kind == sim.KindFact && t.Node == s.brought.Peer && t.Cause == s.brought.Cause && !t.quoted {
-			s.tell(t, closest)
+			s.includeStep(t, closest)
 		}
 	}
 }
 
-// kinds takes what the violation's text has by its kind and name, "partition 0", for what it is about.
-func (s *story) kinds() {
+// addSubjectsByKind takes what the violation's text has by its kind and name, "partition 0", for what it is about.
+func (s *story) addSubjectsByKind() {
 	for _, t := range s.steps {
 		for _, about := range t.about {
-			if s.has(about) {
+			if s.headlineContains(about) {
 				s.subjects[about] = true
 			}
 		}
 	}
 }
 
-// nodes takes what nodes say of nodes for what the violation is about.
-func (s *story) nodes() {
+// addNodesAsSubjects takes what nodes say of nodes for what the violation is about.
+func (s *story) addNodesAsSubjects() {
 	for id := range s.involved {
 		s.named[s.name(id)] = true
 	}
@@ -104,9 +104,9 @@ func (s *story) nodes() {
 
 func lastWord(subject string) string { return subject[strings.LastIndex(subject, " ")+1:] }
 
-// narrow leaves out what so much is about that it does not fit, where something else tells more: of a record and its
+// dropBroadSubjects leaves out what so much is about that it does not fit, where something else tells more: of a record and its
 // partition, the partition.
-func (s *story) narrow() {
+func (s *story) dropBroadSubjects() {
 	steps := map[string]int{} // by subject, or by what is named
 	for _, t := range s.steps {
 		if t.N > s.end || t.Kind != sim.KindFact {
@@ -130,15 +130,15 @@ func (s *story) narrow() {
 	}
 }
 
-// names reports whether the violation's text names a subject.
-func (s *story) names(subject string) bool {
-	return s.named[lastWord(subject)] || s.has(subject) || s.quotes(subject)
+// namesSubject reports whether the violation's text names a subject.
+func (s *story) namesSubject(subject string) bool {
+	return s.named[lastWord(subject)] || s.headlineContains(subject) || s.quotesSubject(subject)
 }
 
-// quotes reports whether the violation's text has what a subject is called, if that is several words.
-func (s *story) quotes(subject string) bool {
+// quotesSubject reports whether the violation's text has what a subject is called, if that is several words.
+func (s *story) quotesSubject(subject string) bool {
 	_, called, _ := strings.Cut(subject, " ")
-	return strings.Contains(called, " ") && s.has(called)
+	return strings.Contains(called, " ") && s.headlineContains(called)
 }
 
 // partOfOther reports whether what a subject is called is a part of what another one is.
@@ -152,8 +152,8 @@ func partOfOther(subject string, all map[string]bool) bool {
 	return false
 }
 
-// has reports whether the violation's text has some words in it.
-func (s *story) has(words string) bool {
+// headlineContains reports whether the violation's text has some words in it.
+func (s *story) headlineContains(words string) bool {
 	before, after := "", s.headline
 	for {
 		skipped, rest, found := strings.Cut(after, words)
@@ -172,14 +172,14 @@ func inWord(c string) bool {
 	return c != "" && (c[0] >= '0' && c[0] <= '9' || c[0] >= 'a' && c[0] <= 'z' || c[0] >= 'A' && c[0] <= 'Z')
 }
 
-func (s *story) concerns(subjects []string) {
+func (s *story) addSubjects(subjects []string) {
 	for _, subject := range subjects {
 		s.subjects[subject] = true
 	}
 }
 
-// find is a step; nil if it cannot be told.
-func (s *story) find(step uint64) *telling {
+// findStep is a step; nil if it cannot be told.
+func (s *story) findStep(step uint64) *telling {
 	i, ok := slices.BinarySearchFunc(s.steps, step, func(t *telling, n uint64) int { return cmp.Compare(t.N, n) })
 	if !ok {
 		return nil
@@ -190,15 +190,15 @@ func (s *story) find(step uint64) *telling {
 // closest is the depth of what is told whatever else there is to tell.
 const closest = -1
 
-// operation tells an operation that shows the violation, and the role of who answered, whatever else there is to tell.
-func (s *story) operation(ask *telling) {
-	s.tell(ask, closest)
+// includeOperation tells an operation that shows the violation, and the role of who answered, whatever else there is to tell.
+func (s *story) includeOperation(ask *telling) {
+	s.includeStep(ask, closest)
 	s.end = max(s.end, ask.N)
 	done := ask.ended
 	if done == nil {
 		return
 	}
-	s.tell(done, closest)
+	s.includeStep(done, closest)
 	s.end = max(s.end, done.N)
 	if done.answer == nil {
 		return
@@ -209,31 +209,31 @@ func (s *story) operation(ask *telling) {
 	for _, t := range slices.Backward(s.steps) {
 		if t.N < done.answer.N && t.Node == server && (t.role || t.Kind == sim.KindBoot) {
 			if t.role {
-				s.tell(t, closest)
+				s.includeStep(t, closest)
 			}
 			return
 		}
 	}
 }
 
-func (s *story) tell(t *telling, depth int) {
+func (s *story) includeStep(t *telling, depth int) {
 	t.told, t.depth = true, depth
-	s.involved[t.who()] = true
+	s.involved[t.actor()] = true
 	if t.input != nil {
 		s.involved[t.input.Peer] = true
 	}
 }
 
-// who is the node that a sentence begins with.
-func (t *telling) who() sim.NodeID {
+// actor is the node that a sentence begins with.
+func (t *telling) actor() sim.NodeID {
 	if t.Kind == sim.KindDrop {
 		return t.Peer
 	}
 	return t.Node
 }
 
-// follow tells the steps about the subjects, and about what these lead to.
-func (s *story) follow() {
+// followSubjects tells the steps about the subjects, and about what these lead to.
+func (s *story) followSubjects() {
 	for _, t := range s.steps {
 		t.named = t.Kind == sim.KindFact && !t.kept && !t.quoted && slices.ContainsFunc(tokens(t.Text), func(word string) bool { return s.named[word] })
 	}
@@ -242,22 +242,22 @@ func (s *story) follow() {
 		for again := true; again; {
 			again = false
 			for _, t := range s.steps {
-				if !t.told && s.belongs(t) {
-					s.tell(t, depth)
+				if !t.told && s.isRelevant(t) {
+					s.includeStep(t, depth)
 					again = true
 				}
 			}
 		}
 		for _, t := range s.steps {
 			if t.told {
-				s.concerns(t.leads)
+				s.addSubjects(t.leads)
 			}
 		}
 	}
 }
 
-// belongs reports whether a step is about a subject, and could have had a part in what is told.
-func (s *story) belongs(t *telling) bool {
+// isRelevant reports whether a step is about a subject, and could have had a part in what is told.
+func (s *story) isRelevant(t *telling) bool {
 	if t.N > s.end || t.say == "" || t.Kind == sim.KindFault {
 		return false
 	}
@@ -268,9 +268,9 @@ func (s *story) belongs(t *telling) bool {
 	return about && (s.header.Step == 0 || s.involved[t.Node] || s.causal.Before(t.N, s.header.Step))
 }
 
-// shorten leaves out what is far from the violation, and long ago. What a node says again is further away, and so is what
+// dropDistantSteps leaves out what is far from the violation, and long ago. What a node says again is further away, and so is what
 // others say than those whom the violation is about. Facts of one handler are told together.
-func (s *story) shorten() {
+func (s *story) dropDistantSteps() {
 	type saying struct {
 		node sim.NodeID
 		say  string

@@ -62,8 +62,8 @@ func newLogs(w *trace.Words) *logs {
 	return l
 }
 
-// take takes in a fact.
-func (l *logs) take(t *telling) {
+// applyFact takes in a fact.
+func (l *logs) applyFact(t *telling) {
 	for i := range l.ops {
 		op := &l.ops[i]
 		m := op.FindStringSubmatchIndex(t.Text)
@@ -72,14 +72,14 @@ func (l *logs) take(t *telling) {
 		}
 		expand := func(template string) string { return string(op.ExpandString(nil, template, t.Text, m)) }
 		if op.Do == "forget" {
-			l.forget(t, expand(op.Log))
+			l.resetLogs(t, expand(op.Log))
 			continue
 		}
 		index, err := strconv.ParseUint(expand(op.Index), 10, 64)
 		if err != nil {
 			continue
 		}
-		k := l.log(logName{t.Node, expand(op.Log)})
+		k := l.logNamed(logName{t.Node, expand(op.Log)})
 		switch op.Do {
 		case "append":
 			last, err := strconv.ParseUint(expand(op.To), 10, 64)
@@ -108,7 +108,7 @@ func (l *logs) take(t *telling) {
 // mostRecords is how many of a log are remembered: what is lost is at its end.
 const mostRecords = 1000
 
-func (l *logs) log(name logName) *keptLog {
+func (l *logs) logNamed(name logName) *keptLog {
 	k := l.kept[name]
 	if k == nil {
 		k = &keptLog{records: map[uint64]*telling{}}
@@ -117,8 +117,8 @@ func (l *logs) log(name logName) *keptLog {
 	return k
 }
 
-// forget begins logs anew: the one of this name, or all of the node, if it has none.
-func (l *logs) forget(t *telling, log string) {
+// resetLogs begins logs anew: the one of this name, or all of the node, if it has none.
+func (l *logs) resetLogs(t *telling, log string) {
 	l.anew[t.Node] = true
 	for name, k := range l.kept {
 		if name.node == t.Node && (log == "" || name.log == log) {
@@ -127,8 +127,8 @@ func (l *logs) forget(t *telling, log string) {
 	}
 }
 
-// compare looks for what a node has lost, once it has said all that it found: when it is at something else.
-func (l *logs) compare(step *trace.Step) {
+// findLostRecords looks for what a node has lost, once it has said all that it found: when it is at something else.
+func (l *logs) findLostRecords(step *trace.Step) {
 	if !l.anew[step.Node] {
 		return
 	}
@@ -150,8 +150,8 @@ func (l *logs) compare(step *trace.Step) {
 	}
 }
 
-// losses tells what those who have a part in the story lost in it, though they had said that they have it.
-func (s *story) losses() (list []Sentence) {
+// describeLostRecords tells what those who have a part in the story lost in it, though they had said that they have it.
+func (s *story) describeLostRecords() (list []Sentence) {
 	for _, l := range s.logs.lost {
 		if l.at.N >= s.end || !s.involved[l.at.Node] || len(list) == mostLosses {
 			continue
@@ -167,9 +167,9 @@ func (s *story) losses() (list []Sentence) {
 
 const mostLosses = 3
 
-// promises tells who gave the same word to two nodes that then said the same of themselves, where only one may: a vote.
-func (s *story) promises(t *trace.Reader) ([]Sentence, error) {
-	own := s.find(s.header.Step)
+// describeDoubleVote tells who gave the same word to two nodes that then said the same of themselves, where only one may: a vote.
+func (s *story) describeDoubleVote(t *trace.Reader) ([]Sentence, error) {
+	own := s.findStep(s.header.Step)
 	if own == nil || own.input == nil {
 		return nil, nil
 	}

@@ -54,12 +54,12 @@ func (s *story) repeats(ask *telling) {
 		return
 	}
 	for _, t := range facts {
-		s.tell(t, closest)
-		s.concerns(t.about)
+		s.includeStep(t, closest)
+		s.addSubjects(t.about)
 	}
 	var request telling
 	s.words.say(&trace.Step{Text: r.text}, s.name(ask.Node), &request)
-	s.concerns(request.about)
+	s.addSubjects(request.about)
 }
 
 // repeated says so of such requests.

@@ -53,34 +53,34 @@ func storyOf(t *trace.Reader, most uint64) ([]Sentence, error) {
 	}
 	s := newStory(h)
 	s.headline, s.proof = s.reason()
-	if err := s.suspect(t); err != nil {
+	if err := s.startTrails(t); err != nil {
 		return nil, err
 	}
 	skipped, err := s.readAll(t, most)
 	if err != nil {
 		return nil, err
 	}
-	s.matter()
+	s.findSubjects()
 	if !slices.ContainsFunc(s.steps, func(t *telling) bool { return t.told && t.Kind == sim.KindFact && t.marked }) {
-		s.follow() // what it is about, since no value leads there
+		s.followSubjects() // what it is about, since no value leads there
 	}
-	for _, more := range []func(){s.kinds, s.nodes} {
+	for _, more := range []func(){s.addSubjectsByKind, s.addNodesAsSubjects} {
 		if !slices.ContainsFunc(s.steps, func(t *telling) bool { return t.told && t.N != h.Step }) {
 			more()
-			s.follow()
+			s.followSubjects()
 		}
 	}
-	s.sent()
-	s.shorten()
+	s.includeSenderFacts()
+	s.dropDistantSteps()
 	s.circumstances()
 	list := slices.Concat(skipped, s.sentences(), s.repeated(), s.unheard(), s.waits())
-	promises, err := s.promises(t)
+	promises, err := s.describeDoubleVote(t)
 	if err != nil {
 		return nil, err
 	}
-	list = slices.Concat(list, s.losses(), promises)
+	list = slices.Concat(list, s.describeLostRecords(), promises)
 	for _, tr := range s.evidence() {
-		for _, e := range s.twice(tr) {
+		for _, e := range s.describeDuplicates(tr) {
 			if !slices.Contains(list, e) {
 				list = append(list, e)
 			}
@@ -111,7 +111,7 @@ func (s *story) readAll(t *trace.Reader, most uint64) (skipped []Sentence, err e
 			return nil, err
 		}
 		s.read(&step)
-		s.keeps(&step)
+		s.addLogAndStateSteps(&step)
 	}
 	s.causal, s.servers = &sim.Causal{}, &sim.Causal{}
 	return skipped, t.SkimWindow(first, last, func(step *sim.Step) {
@@ -184,7 +184,7 @@ type telling struct {
 func (s *story) read(step *trace.Step) {
 	t := &telling{Step: *step}
 	node := fmt.Sprint(step.Node)
-	s.mark(t)
+	s.markValues(t)
 	if step.N == s.header.Step {
 		s.at = step.At
 		s.involved[step.Node] = true
@@ -203,7 +203,7 @@ func (s *story) read(step *trace.Step) {
 	}
 	switch step.Kind {
 	case sim.KindDeliver, sim.KindTimer:
-		s.logs.compare(step)
+		s.logs.findLostRecords(step)
 		s.inputs[step.Node] = *step
 		if step.Kind == sim.KindDeliver {
 			s.heard[step.Node] = *step
@@ -219,7 +219,7 @@ func (s *story) read(step *trace.Step) {
 		if !known {
 			t.say, t.quoted = "says "+step.Text, true
 		}
-		if s.logs.take(t); !known && !t.marked {
+		if s.logs.applyFact(t); !known && !t.marked {
 			return
 		}
 		s.said[step.Node] = t

@@ -83,7 +83,7 @@ func (s *story) parts() map[sim.NodeID]part {
 		if !t.told {
 			continue
 		}
-		add(t.who(), t.N)
+		add(t.actor(), t.N)
 		for _, in := range []*trace.Step{t.input, t.answer} {
 			if in != nil {
 				add(in.Peer, in.Cause)
@@ -181,7 +181,7 @@ func (s *story) violation() Sentence {
 	if s.proof != "" {
 		end.Text += " " + s.proof + "."
 	}
-	if where := apart(s.headline); where != "" {
+	if where := describeDifference(s.headline); where != "" {
 		end.Text += " " + where + "."
 	}
 	return end
@@ -257,7 +257,7 @@ func (s *story) goesOn(last []*telling, t *telling) bool {
 // sentence tells steps that belong together.
 func (s *story) sentence(all []*telling) string {
 	t := all[0]
-	who := s.name(t.who())
+	who := s.name(t.actor())
 	switch t.Kind {
 	case sim.KindInvoke:
 		number, _ := operationText(t.Text)

@@ -21,10 +21,10 @@ func Trail(t *trace.Reader, value string) ([]Sentence, error) {
 	if err != nil || len(s.trails[0].steps) == 0 {
 		return nil, err
 	}
-	s.track(s.trails[0])
-	s.shorten()
+	s.includeTrail(s.trails[0])
+	s.dropDistantSteps()
 	s.circumstances()
-	return slices.Concat(skipped, s.sentences(), s.twice(s.trails[0])), nil
+	return slices.Concat(skipped, s.sentences(), s.describeDuplicates(s.trails[0])), nil
 }
 
 // trail is what a run has of a value.
@@ -42,8 +42,8 @@ const (
 	mostVariants = 8    // of what a node says, for there to be something in their number
 )
 
-// mark takes note of the values that a step names.
-func (s *story) mark(t *telling) {
+// markValues takes note of the values that a step names.
+func (s *story) markValues(t *telling) {
 	for _, tr := range s.trails {
 		if tr.common || !hasWord(t.Text, tr.value) && !(t.Kind == sim.KindFact && tr.asked[t.Cause]) {
 			continue
@@ -65,11 +65,11 @@ func (s *story) mark(t *telling) {
 	}
 }
 
-// keeps are steps of their own for what nodes log and keep: where a protocol has no facts, they are what there is.
-func (s *story) keeps(step *trace.Step) {
+// addLogAndStateSteps are steps of their own for what nodes log and keep: where a protocol has no facts, they are what there is.
+func (s *story) addLogAndStateSteps(step *trace.Step) {
 	add := func(node sim.NodeID, text, say string) {
 		t := &telling{Step: trace.Step{Step: sim.Step{N: step.N, At: step.At, Kind: sim.KindFact, Node: node}, Text: text}, say: say, kept: true}
-		if s.mark(t); t.marked {
+		if s.markValues(t); t.marked {
 			s.steps = append(s.steps, t)
 		}
 	}
@@ -94,9 +94,9 @@ func (s *story) keeps(step *trace.Step) {
 	}
 }
 
-// track tells the steps of a trail: the operations that ask for the value, and what each node says of it, once; lost messages, and
+// includeTrail tells the steps of a trail: the operations that ask for the value, and what each node says of it, once; lost messages, and
 // those that a client sends again, with what was lost before. A node that says nothing of it is told by what it got and kept.
-func (s *story) track(tr *trail) {
+func (s *story) includeTrail(tr *trail) {
 	type saying struct {
 		node sim.NodeID
 		say  string
@@ -113,19 +113,19 @@ func (s *story) track(tr *trail) {
 		case t.N > s.end: // when it was over
 			return
 		case t.Kind == sim.KindInvoke:
-			s.tell(t, closest)
+			s.includeStep(t, closest)
 			if t.ended != nil {
-				s.tell(t.ended, closest)
+				s.includeStep(t.ended, closest)
 			}
 		case t.Kind == sim.KindReturn && !t.told && s.header.Property == "":
 			if reads++; reads <= mostReads {
-				s.tell(t, closest)
+				s.includeStep(t, closest)
 			}
 		case t.Kind == sim.KindFact && !said[before] && (!t.kept || !speaks[t.Node] && !s.clients[t.Node]):
-			s.tell(t, closest)
+			s.includeStep(t, closest)
 			said[before] = true
 		case t.Kind == sim.KindDrop && !said[saying{t.Peer, t.say}]:
-			s.tell(t, closest)
+			s.includeStep(t, closest)
 			said[saying{t.Peer, t.say}] = true
 		case t.Kind == sim.KindDeliver:
 			sent := saying{t.Peer, t.Text}
@@ -135,32 +135,32 @@ func (s *story) track(tr *trail) {
 			}
 			switch {
 			case first == nil && !speaks[t.Node] && !s.clients[t.Node]:
-				s.tell(t, 0)
+				s.includeStep(t, 0)
 			case first != nil && first.Packet != t.Packet && s.clients[t.Peer] && !said[before]:
 				t.repeated = true
 				said[before] = true
-				s.tell(t, closest)
-				s.lostAnswer(first, t)
+				s.includeStep(t, closest)
+				s.includeLostReply(first, t)
 			}
 		}
 	}
 }
 
-// lostAnswer tells what was lost on the way back between two times that a client's message came.
-func (s *story) lostAnswer(first, again *telling) {
+// includeLostReply tells what was lost on the way back between two times that a client's message came.
+func (s *story) includeLostReply(first, again *telling) {
 	for _, t := range s.steps {
 		if t.Kind == sim.KindDrop && t.N > first.N && t.N < again.N && t.Peer == first.Node && t.Node == first.Peer {
 			if t.say == "" {
 				t.say = "sends " + t.Text
 			}
-			s.tell(t, closest)
+			s.includeStep(t, closest)
 			return
 		}
 	}
 }
 
-// twice tells of what a node said of a value more than once: what is alike but for one word, such as the number of a record.
-func (s *story) twice(tr *trail) (list []Sentence) {
+// describeDuplicates tells of what a node said of a value more than once: what is alike but for one word, such as the number of a record.
+func (s *story) describeDuplicates(tr *trail) (list []Sentence) {
 	type claim struct {
 		node  sim.NodeID
 		blank string // what is said, without the word
@@ -226,9 +226,9 @@ func onlyDifference(a, b []string) int {
 	return at
 }
 
-// suspect begins trails of what may be a value that the violation is about: words of its text, and the operations that show it.
-func (s *story) suspect(t *trace.Reader) error {
-	words := candidates(s.headline + "\n" + s.proof)
+// startTrails begins trails of what may be a value that the violation is about: words of its text, and the operations that show it.
+func (s *story) startTrails(t *trace.Reader) error {
+	words := candidateValues(s.headline + "\n" + s.proof)
 	for _, op := range s.header.Ops {
 		for step, err := range t.Window(op, op) {
 			if err != nil {
@@ -287,8 +287,8 @@ func (s *story) evidence() (list []*trail) {
 	return list
 }
 
-// candidates are the words of a text that can be values: they have a digit, or are in quotes.
-func candidates(text string) (list []string) {
+// candidateValues are the words of a text that can be values: they have a digit, or are in quotes.
+func candidateValues(text string) (list []string) {
 	for i, part := range strings.Split(text, `"`) {
 		if i%2 == 1 && part != "" && !strings.ContainsAny(part, " \n") {
 			list = append(list, part)
@@ -314,7 +314,7 @@ func hasWord(text, value string) bool {
 			return false
 		}
 		begin, end := from+i, from+i+len(value)
-		if wordEnds(text[:begin], true) && wordEnds(text[end:], false) && !listed(text, begin, end) {
+		if wordEnds(text[:begin], true) && wordEnds(text[end:], false) && !isListElement(text, begin, end) {
 			return true
 		}
 		from = begin + 1
@@ -343,9 +343,9 @@ func wordEnds(text string, atEnd bool) bool {
 	return true
 }
 
-// listed reports whether a word of a text has a neighbour that looks like it, but for its digits: then it is one of many.
-func listed(text string, begin, end int) bool {
-	kind := digits(text[begin:end])
+// isListElement reports whether a word of a text has a neighbour that looks like it, but for its digits: then it is one of many.
+func isListElement(text string, begin, end int) bool {
+	kind := maskNumbers(text[begin:end])
 	if !strings.Contains(kind, "0") {
 		return false
 	}
@@ -356,7 +356,7 @@ func listed(text string, begin, end int) bool {
 	const border = " ,[]{}():;=\""
 	if rest, ok := strings.CutSuffix(before, " "); ok {
 		rest = strings.TrimRight(rest, `,"`)
-		if digits(rest[strings.LastIndexAny(rest, border)+1:]) == kind {
+		if maskNumbers(rest[strings.LastIndexAny(rest, border)+1:]) == kind {
 			return true
 		}
 	}
@@ -365,13 +365,13 @@ func listed(text string, begin, end int) bool {
 		if i := strings.IndexAny(rest, border); i >= 0 {
 			rest = rest[:i]
 		}
-		return digits(rest) == kind
+		return maskNumbers(rest) == kind
 	}
 	return false
 }
 
-// digits is a word with each number in it as 0.
-func digits(word string) string {
+// maskNumbers is a word with each number in it as 0.
+func maskNumbers(word string) string {
 	var b strings.Builder
 	last := false
 	for _, r := range word {

@@ -28,7 +28,7 @@ func Values(t *trace.Reader) (list []Value, err error) {
 	}
 	s := newStory(h)
 	s.headline, s.proof = s.reason()
-	if err := s.suspect(t); err != nil {
+	if err := s.startTrails(t); err != nil {
 		return nil, err
 	}
 	text := s.headline + "\n" + s.proof

@@ -44,11 +44,11 @@ func isLock(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct && (t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic")
 }
 
-// said returns the fields that are part of what a struct says. == leaves blank
+// contentFields returns the fields that are part of what a struct says. == leaves blank
 // ones out, too. Those that are not exported beside a lock are what it guards, as
 // a result that is worked out once, by whoever asks for it first. Asides are for
 // readers of recordings, and no part of the protocol.
-func said(t reflect.Type) (fields []reflect.StructField) {
+func contentFields(t reflect.Type) (fields []reflect.StructField) {
 	if isLock(t) {
 		return nil
 	}
@@ -57,35 +57,35 @@ func said(t reflect.Type) (fields []reflect.StructField) {
 		guarded = guarded || t.Field(i).Type.PkgPath() == "sync"
 	}
 	for i := range t.NumField() {
-		if f := t.Field(i); f.Name != "_" && f.Tag.Get("sim") != "aside" && !internal(t, f) && (f.IsExported() || !guarded) {
+		if f := t.Field(i); f.Name != "_" && f.Tag.Get("sim") != "aside" && !isProtobufInternal(t, f) && (f.IsExported() || !guarded) {
 			fields = append(fields, f)
 		}
 	}
 	return fields
 }
 
-// internal reports whether a field is one that a protobuf message has for itself.
-func internal(t reflect.Type, f reflect.StructField) bool {
+// isProtobufInternal reports whether a field is one that a protobuf message has for itself.
+func isProtobufInternal(t reflect.Type, f reflect.StructField) bool {
 	return protobuf.Internal(f.Name) && (strings.HasPrefix(f.Name, "XXX_") || protobuf.Is(t))
 }
 
-// detached returns the indices of the fields that a copy of a struct has for
+// detachedFields returns the indices of the fields that a copy of a struct has for
 // itself. It shares all else: locks, types, time zones.
-func detached(t reflect.Type) (fields []int) {
+func detachedFields(t reflect.Type) (fields []int) {
 	if isLock(t) || contents(t) != nil && t != bigInt {
 		return nil
 	}
 	for i := range t.NumField() {
-		if !internal(t, t.Field(i)) {
+		if !isProtobufInternal(t, t.Field(i)) {
 			fields = append(fields, i)
 		}
 	}
 	return fields
 }
 
-// copying returns what copies a value of t behind a pointer, where that is not
+// copyFuncFor returns what copies a value of t behind a pointer, where that is not
 // done field by field; nil otherwise.
-func copying(t reflect.Type) func(pointer reflect.Value) reflect.Value {
+func copyFuncFor(t reflect.Type) func(pointer reflect.Value) reflect.Value {
 	switch {
 	case t == reflect.TypeFor[time.Location](), t == typeOfTypes: // they are known by their addresses
 		return func(pointer reflect.Value) reflect.Value { return pointer }

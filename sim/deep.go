@@ -155,12 +155,12 @@ func (s *shape) read(t reflect.Type, above map[reflect.Type]*shape) {
 	}
 	switch s.kind {
 	case reflect.Struct:
-		s.detached, s.copied = detached(t), copying(t)
+		s.detached, s.copied = detachedFields(t), copyFuncFor(t)
 		if s.content = contents(t); s.content != nil {
 			s.kind = reflect.Invalid
 			return
 		}
-		for _, f := range said(t) {
+		for _, f := range contentFields(t) {
 			s.parts = append(s.parts, part{of(f.Type), f.Offset})
 		}
 	case reflect.Array:

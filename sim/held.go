@@ -60,7 +60,7 @@ func (h *held) remove(i int32) {
 }
 
 // Release makes the held packets of some links arrive again, now.
-func (w *World) Release(on func(from, to NodeID) bool) { w.release(w.held.all, 0, on) }
+func (w *World) Release(on func(from, to NodeID) bool) { w.releaseHeld(w.held.all, 0, on) }
 
 // ReleaseOf is Release for links that all have this node at one of their ends: it
 // asks for no others. A node that is not there has none.
@@ -69,13 +69,13 @@ func (w *World) ReleaseOf(id NodeID, on func(from, to NodeID) bool) {
 		return
 	}
 	heads := w.held.heads(id, id)
-	w.release(*heads[1], 1, on)
-	w.release(*heads[2], 2, on)
+	w.releaseHeld(*heads[1], 1, on)
+	w.releaseHeld(*heads[2], 2, on)
 }
 
-// release goes through one of the lists, from its first packet on. In which order
+// releaseHeld goes through one of the lists, from its first packet on. In which order
 // packets arrive is the queue's to say.
-func (w *World) release(i int32, list int, on func(from, to NodeID) bool) {
+func (w *World) releaseHeld(i int32, list int, on func(from, to NodeID) bool) {
 	for i != 0 {
 		p := w.held.packets.at(i)
 		next := p.links[list].after

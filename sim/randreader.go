@@ -76,14 +76,14 @@ func (w *World) number(f func()) {
 		defer numbersLock.Unlock() //seedbed:ok sync as above
 		numbers[i] = nil
 	}()
-	spell(i+1, f)
+	encodeInStack(i+1, f)
 }
 
-// spell runs f below the digits of a number, the highest next to it. These three are not inlined, so that each digit is a frame, and
+// encodeInStack runs f below the digits of a number, the highest next to it. These three are not inlined, so that each digit is a frame, and
 // the frame behind it is spell's.
 //
 //go:noinline
-func spell(number int, f func()) {
+func encodeInStack(number int, f func()) {
 	switch {
 	case number == 0:
 		f()
@@ -95,14 +95,14 @@ func spell(number int, f func()) {
 }
 
 //go:noinline
-func zero(rest int, f func()) { spell(rest, f) }
+func zero(rest int, f func()) { encodeInStack(rest, f) }
 
 //go:noinline
-func one(rest int, f func()) { spell(rest, f) }
+func one(rest int, f func()) { encodeInStack(rest, f) }
 
 // learnDigits finds out what callers see of zero and one: 2 is a one below a zero.
 func learnDigits() {
-	spell(2, func() {
+	encodeInStack(2, func() {
 		var callers [6]uintptr         // Callers, this function, spell, one, spell, zero
 		runtime.Callers(0, callers[:]) //seedbed:ok environment it says where code is, which is compared with itself alone
 		digits = [2]uintptr{callers[5], callers[3]}

@@ -7,9 +7,9 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/protobuf"
 )
 
-// message renders a protobuf message by what it says. Its own String method is none: what that returns differs between
+// printMessage renders a protobuf message by what it says. Its own String method is none: what that returns differs between
 // builds, on purpose.
-func (p *printer) message(s *shape, addr unsafe.Pointer, named bool) {
+func (p *printer) printMessage(s *shape, addr unsafe.Pointer, named bool) {
 	p.looker.begin()
 	h := p.look(seed, s, addr, 1)
 	if !named {
@@ -25,13 +25,13 @@ func (p *printer) message(s *shape, addr unsafe.Pointer, named bool) {
 	if named {
 		p.add(said.Name)
 	}
-	p.said(said, maxDepth)
+	p.printMessagePart(said, maxDepth)
 	p.end = end
 	s.texts.put(h, p.phrase(p.buf[start:]))
 }
 
-// said renders a part of what a message says.
-func (p *printer) said(v any, depth int) {
+// printMessagePart renders a part of what a message says.
+func (p *printer) printMessagePart(v any, depth int) {
 	if p.full() {
 		return
 	}
@@ -52,7 +52,7 @@ func (p *printer) said(v any, depth int) {
 			}
 			p.add(f.Name)
 			p.buf = append(p.buf, ':')
-			p.said(f.Value, depth-1)
+			p.printMessagePart(f.Value, depth-1)
 		}
 		p.buf = append(p.buf, '}')
 	case protobuf.Enum:
@@ -62,7 +62,7 @@ func (p *printer) said(v any, depth int) {
 			p.buf = strconv.AppendInt(p.buf, v.Number, 10)
 		}
 	case protobuf.List:
-		p.sequence(len(v), func(i int) { p.said(v[i], depth-1) })
+		p.printSequence(len(v), func(i int) { p.printMessagePart(v[i], depth-1) })
 	case protobuf.Map:
 		if len(v) > maxEntries {
 			p.add("{" + strconv.Itoa(len(v)) + " entries}")
@@ -73,12 +73,12 @@ func (p *printer) said(v any, depth int) {
 			if i > 0 {
 				p.buf = append(p.buf, ' ')
 			}
-			p.said(e.Key, depth-1)
+			p.printMessagePart(e.Key, depth-1)
 			p.buf = append(p.buf, ':')
-			p.said(e.Value, depth-1)
+			p.printMessagePart(e.Value, depth-1)
 		}
 		p.buf = append(p.buf, '}')
 	default:
-		p.any(v)
+		p.addAny(v)
 	}
 }

@@ -15,7 +15,7 @@ func (h *Header) Renamed(text string) string {
 	if len(h.Names) == 0 {
 		return text
 	}
-	return renamed(text, h.Name, nil)
+	return replaceNames(text, h.Name, nil)
 }
 
 // unambiguousNames returns Name for text that nodes wrote. If one node is called n1 and another has the number 1, as in
@@ -41,8 +41,8 @@ type Caller interface {
 	Calling() (name string, operation int, known bool)
 }
 
-// called takes down what an operation is called.
-func (p *printer) called(v any) {
+// rememberOpName takes down what an operation is called.
+func (p *printer) rememberOpName(v any) {
 	c, ok := v.(Caller)
 	if !ok {
 		return
@@ -55,8 +55,8 @@ func (p *printer) called(v any) {
 	}
 }
 
-// renamed is a text with each node by its name, and each operation whose name is in calls by its number.
-func renamed(text string, name func(sim.NodeID) string, calls map[string]int) string {
+// replaceNames is a text with each node by its name, and each operation whose name is in calls by its number.
+func replaceNames(text string, name func(sim.NodeID) string, calls map[string]int) string {
 	var b strings.Builder
 	done, quoted := 0, false
 	for i := 0; i < len(text); i++ {

@@ -35,6 +35,6 @@ func TestRenamedOperations(t *testing.T) {
 		"n6:0a/2, n6:0a/123, n6:":        "c1:0a/2, c1:0a/123, c1:",
 		`n6 says "n6:0a/1"`:              `c1 says "n6:0a/1"`,
 	} {
-		assert.Equal(t, want, renamed(text, h.Name, calls))
+		assert.Equal(t, want, replaceNames(text, h.Name, calls))
 	}
 }

@@ -110,7 +110,7 @@ func (r *Recorder) Log(id sim.NodeID, text string) {
 	}
 	p := &r.diff.printer
 	p.begin(MaxText)
-	p.clean(text)
+	p.addEscaped(text)
 	r.batch.log(id, p.text(MaxText))
 }
 
@@ -167,12 +167,12 @@ func (p *printer) op(kind sim.Kind, op *sim.Op) *phrase {
 	p.begin(MaxText)
 	p.buf = append(strconv.AppendInt(append(p.buf, '#'), int64(op.ID), 10), ' ')
 	if kind == sim.KindInvoke {
-		p.any(op.Input)
+		p.addAny(op.Input)
 	} else {
 		p.add(op.Outcome.String())
 		if op.Outcome == sim.OK && op.Output != nil {
 			p.buf = append(p.buf, ' ')
-			p.any(op.Output)
+			p.addAny(op.Output)
 		}
 	}
 	return p.phrase(p.text(MaxText))

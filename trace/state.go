@@ -200,7 +200,7 @@ func (d *differ) collection(name string, s *shape, addr unsafe.Pointer, sh *shad
 	if s.kind == reflect.Map {
 		m := s.at(addr)
 		if sh.items, sh.count = sh.spare[:0], m.Len(); sh.count <= maxEntries {
-			sh.items = d.entries(s, m, depth, before, sh.items)
+			sh.items = d.renderEntries(s, m, depth, before, sh.items)
 		}
 	} else {
 		sh.items, sh.count = d.shown(s, addr, depth, before, sh.spare[:0])
@@ -260,7 +260,7 @@ func (d *differ) shown(s *shape, addr unsafe.Pointer, depth int, known, list []e
 		} else {
 			e = entry{order: uint64(i), key: strconv.Itoa(i)}
 		}
-		d.element(&e, s.elem, unsafe.Add(data, uintptr(i)*s.elem.size), depth)
+		d.renderElement(&e, s.elem, unsafe.Add(data, uintptr(i)*s.elem.size), depth)
 		list = append(list, e)
 	}
 	return list, n

@@ -54,7 +54,7 @@ func (p *printer) value(v any, content uint64) *phrase {
 func (p *printer) render(s *shape, addr unsafe.Pointer) []byte {
 	p.begin(MaxText)
 	if s.form == verbal {
-		p.ask(s, addr)
+		p.callMethod(s, addr)
 	} else {
 		p.print(s, addr, maxDepth, true)
 	}
@@ -95,8 +95,8 @@ func (m *memo) put(h uint64, text *phrase) {
 	(*m)[h%maxTexts] = remembered{h, text}
 }
 
-// any adds any value.
-func (p *printer) any(v any) {
+// addAny adds any value.
+func (p *printer) addAny(v any) {
 	if s, addr := p.shapes.open(v); s != nil {
 		p.print(s, addr, maxDepth, true)
 	}
@@ -137,23 +137,23 @@ func (p *printer) print(s *shape, addr unsafe.Pointer, depth int, named bool) {
 		p.add(p.name(sim.NodeID(*(*int32)(addr))))
 		return
 	case verbal:
-		p.verbal(s, addr)
+		p.printByMethod(s, addr)
 		return
 	case message:
-		p.message(s, addr, named)
+		p.printMessage(s, addr, named)
 		return
 	case timer:
 		t := (*sim.Timer)(addr)
-		p.clean(t.Name)
+		p.addEscaped(t.Name)
 		if t.Key != 0 {
 			p.buf = strconv.AppendUint(append(p.buf, '/'), t.Key, 10)
 		}
 		return
 	case scoped:
 		m := (*sim.Scoped)(addr)
-		p.clean(m.Scope)
+		p.addEscaped(m.Scope)
 		p.add(": ")
-		p.any(m.Inner)
+		p.addAny(m.Inner)
 		return
 	}
 	if depth == 0 {
@@ -169,27 +169,27 @@ func (p *printer) print(s *shape, addr unsafe.Pointer, depth int, named bool) {
 		}
 		return
 	case reflect.Interface:
-		p.dynamic(s, addr, depth)
+		p.printInterface(s, addr, depth)
 		return
 	case reflect.Struct:
 		if named {
 			p.add(s.name)
 		}
-		p.structure(s, addr, depth)
+		p.printStruct(s, addr, depth)
 		return
 	}
 	if named = named && s.name != ""; named {
 		p.add(s.name)
 		p.buf = append(p.buf, '(')
 	}
-	p.simple(s, addr, depth)
+	p.printSimple(s, addr, depth)
 	if named {
 		p.buf = append(p.buf, ')')
 	}
 }
 
-// simple renders a value that is no struct, pointer or interface.
-func (p *printer) simple(s *shape, addr unsafe.Pointer, depth int) {
+// printSimple renders a value that is no struct, pointer or interface.
+func (p *printer) printSimple(s *shape, addr unsafe.Pointer, depth int) {
 	switch s.kind {
 	case reflect.Bool:
 		p.buf = strconv.AppendBool(p.buf, s.integer(addr) != 0)
@@ -206,19 +206,19 @@ func (p *printer) simple(s *shape, addr unsafe.Pointer, depth int) {
 	case reflect.Complex128:
 		p.add(strconv.FormatComplex(*(*complex128)(addr), 'g', -1, 128))
 	case reflect.String:
-		p.quote(*(*string)(addr))
+		p.addQuoted(*(*string)(addr))
 	case reflect.Slice, reflect.Array:
 		if s.form == raw {
-			p.bytes(s.bytes(addr))
+			p.addBytes(s.bytes(addr))
 		} else {
-			p.list(s, addr, depth)
+			p.printList(s, addr, depth)
 		}
 	case reflect.Map:
-		p.mapping(s, addr, depth)
+		p.printMap(s, addr, depth)
 	}
 }
 
-func (p *printer) structure(s *shape, addr unsafe.Pointer, depth int) {
+func (p *printer) printStruct(s *shape, addr unsafe.Pointer, depth int) {
 	p.buf = append(p.buf, '{')
 	for i := range s.fields {
 		f := &s.fields[i]
@@ -232,7 +232,7 @@ func (p *printer) structure(s *shape, addr unsafe.Pointer, depth int) {
 	p.buf = append(p.buf, '}')
 }
 
-func (p *printer) dynamic(s *shape, addr unsafe.Pointer, depth int) {
+func (p *printer) printInterface(s *shape, addr unsafe.Pointer, depth int) {
 	inner, addr := p.shapes.inside(s, addr)
 	if inner == nil {
 		p.add("nil")
@@ -241,13 +241,13 @@ func (p *printer) dynamic(s *shape, addr unsafe.Pointer, depth int) {
 	p.print(inner, addr, depth-1, true)
 }
 
-func (p *printer) list(s *shape, addr unsafe.Pointer, depth int) {
+func (p *printer) printList(s *shape, addr unsafe.Pointer, depth int) {
 	data, n := s.elems(addr)
-	p.sequence(n, func(i int) { p.print(s.elem, unsafe.Add(data, uintptr(i)*s.elem.size), depth-1, false) })
+	p.printSequence(n, func(i int) { p.print(s.elem, unsafe.Add(data, uintptr(i)*s.elem.size), depth-1, false) })
 }
 
-// sequence renders a list of n elements, of which item renders one.
-func (p *printer) sequence(n int, item func(i int)) {
+// printSequence renders a list of n elements, of which item renders one.
+func (p *printer) printSequence(n int, item func(i int)) {
 	p.buf = append(p.buf, '[')
 	next := 0
 	for i := range shown(n) {
@@ -273,14 +273,14 @@ type entry struct {
 	id, hash uint64 // of key and value, for reuse; hash is 0 where the value was not looked at as a whole
 }
 
-func (p *printer) mapping(s *shape, addr unsafe.Pointer, depth int) {
+func (p *printer) printMap(s *shape, addr unsafe.Pointer, depth int) {
 	m := s.at(addr)
 	if m.Len() > maxEntries {
 		p.add("{" + strconv.Itoa(m.Len()) + " entries}")
 		return
 	}
 	p.buf = append(p.buf, '{')
-	for i, e := range p.entries(s, m, depth, nil, nil) {
+	for i, e := range p.renderEntries(s, m, depth, nil, nil) {
 		if i > 0 {
 			p.buf = append(p.buf, ' ')
 		}
@@ -291,9 +291,9 @@ func (p *printer) mapping(s *shape, addr unsafe.Pointer, depth int) {
 	p.buf = append(p.buf, '}')
 }
 
-// entries renders the elements of a map in the order of their keys: integers by value, all else by text. What is in
+// renderEntries renders the elements of a map in the order of their keys: integers by value, all else by text. What is in
 // known already is not rendered again. They are added to list.
-func (p *printer) entries(s *shape, m reflect.Value, depth int, known, list []entry) []entry {
+func (p *printer) renderEntries(s *shape, m reflect.Value, depth int, known, list []entry) []entry {
 	list = slices.Grow(list, m.Len())
 	key, val := s.key.place(), s.elem.place()
 	it := p.iter(m)
@@ -306,9 +306,9 @@ func (p *printer) entries(s *shape, m reflect.Value, depth int, known, list []en
 		if i := slices.IndexFunc(known, func(k entry) bool { return k.id == e.id }); i >= 0 && p.whole {
 			e = known[i]
 		} else {
-			e.key = p.part(s.key, at, depth)
+			e.key = p.renderPart(s.key, at, depth)
 		}
-		p.element(&e, s.elem, val.Addr().UnsafePointer(), depth)
+		p.renderElement(&e, s.elem, val.Addr().UnsafePointer(), depth)
 		list = append(list, e)
 	}
 	p.iters = append(p.iters, it)
@@ -320,8 +320,8 @@ func (p *printer) entries(s *shape, m reflect.Value, depth int, known, list []en
 	return list
 }
 
-// element renders the value of e, unless it is what e has.
-func (p *printer) element(e *entry, s *shape, addr unsafe.Pointer, depth int) {
+// renderElement renders the value of e, unless it is what e has.
+func (p *printer) renderElement(e *entry, s *shape, addr unsafe.Pointer, depth int) {
 	p.looker.begin()
 	h := p.look(seed, s, addr, depth)
 	if !p.whole {
@@ -331,11 +331,11 @@ func (p *printer) element(e *entry, s *shape, addr unsafe.Pointer, depth int) {
 		return
 	}
 	e.hash = h
-	e.val = p.part(s, addr, depth)
+	e.val = p.renderPart(s, addr, depth)
 }
 
-// part renders one value by itself, so that where it is cut does not depend on what came before.
-func (p *printer) part(s *shape, addr unsafe.Pointer, depth int) string {
+// renderPart renders one value by itself, so that where it is cut does not depend on what came before.
+func (p *printer) renderPart(s *shape, addr unsafe.Pointer, depth int) string {
 	start, end := len(p.buf), p.end
 	p.end = start + maxValue
 	p.print(s, addr, depth-1, false)
@@ -360,8 +360,8 @@ func (s *shape) order(addr unsafe.Pointer) uint64 {
 	}
 }
 
-// verbal renders a value by its own method, which is taken for a function of the value: equal values are asked once.
-func (p *printer) verbal(s *shape, addr unsafe.Pointer) {
+// printByMethod renders a value by its own method, which is taken for a function of the value: equal values are asked once.
+func (p *printer) printByMethod(s *shape, addr unsafe.Pointer) {
 	p.looker.begin()
 	h := p.look(seed, s, addr, maxDepth)
 	whole := p.whole
@@ -370,33 +370,33 @@ func (p *printer) verbal(s *shape, addr unsafe.Pointer) {
 		return
 	}
 	start := len(p.buf)
-	if p.ask(s, addr); whole {
+	if p.callMethod(s, addr); whole {
 		s.texts.put(h, p.phrase(p.buf[start:]))
 	}
 }
 
-// ask calls the method, which may fail without harm.
-func (p *printer) ask(s *shape, addr unsafe.Pointer) {
+// callMethod calls the method, which may fail without harm.
+func (p *printer) callMethod(s *shape, addr unsafe.Pointer) {
 	start := len(p.buf)
 	defer func() {
 		if r := recover(); r != nil {
 			p.buf = p.buf[:start]
-			p.clean(fmt.Sprintf("%s(String panics: %v)", s.name, r))
+			p.addEscaped(fmt.Sprintf("%s(String panics: %v)", s.name, r))
 		}
 	}()
 	switch v := reflect.NewAt(s.typ, addr).Interface().(type) {
 	case error:
-		p.clean(renamed(v.Error(), p.inText, p.calls))
+		p.addEscaped(replaceNames(v.Error(), p.inText, p.calls))
 	case fmt.Stringer:
-		p.called(v)
-		p.clean(renamed(v.String(), p.inText, p.calls))
+		p.rememberOpName(v)
+		p.addEscaped(replaceNames(v.String(), p.inText, p.calls))
 	}
 }
 
 func (p *printer) add(text string) { p.buf = append(p.buf, text...) }
 
-// clean adds text with what cannot be printed escaped.
-func (p *printer) clean(text string) {
+// addEscaped adds text with what cannot be printed escaped.
+func (p *printer) addEscaped(text string) {
 	text = text[:min(len(text), MaxText+1)]
 	for i := range len(text) {
 		if c := text[i]; c < ' ' || c >= utf8.RuneSelf || c == 0x7f {
@@ -421,8 +421,8 @@ func (p *printer) escape(text string) {
 	}
 }
 
-// quote adds a string, in quotes unless it is a word.
-func (p *printer) quote(text string) {
+// addQuoted adds a string, in quotes unless it is a word.
+func (p *printer) addQuoted(text string) {
 	text = text[:min(len(text), MaxText+1)]
 	word := len(text) > 0
 	for i := 0; word && i < len(text); i++ {
@@ -443,15 +443,15 @@ var wordBytes = func() (set [256]bool) {
 	return set
 }()
 
-// bytes adds text as text and everything else in hexadecimal.
-func (p *printer) bytes(b []byte) {
+// addBytes adds text as text and everything else in hexadecimal.
+func (p *printer) addBytes(b []byte) {
 	const shown = 32
 	text := utf8.Valid(b)
 	for i := 0; text && i < len(b); i++ {
 		text = b[i] >= ' ' && b[i] != 0x7f
 	}
 	if text {
-		p.quote(string(b[:min(len(b), MaxText+1)]))
+		p.addQuoted(string(b[:min(len(b), MaxText+1)]))
 		return
 	}
 	p.add("0x")
