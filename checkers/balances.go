@@ -73,11 +73,11 @@ func CheckBalances(o BalanceOptions, ops []*sim.Op) Result {
 		for _, b := range balances {
 			switch {
 			case b.Nil:
-				return invalid("nil balance", "has nothing in account %s", b.Account)
+				return invalid("nil balance", "has no balance for account %s", b.Account)
 			case b.Amount < 0 && !o.Negative:
 				return invalid("negative value", "has %d in account %s", b.Amount, b.Account)
 			case first != nil && !accounts[b.Account]:
-				return invalid("unexpected key", "has account %s, which %s has not, and no transfer names", b.Account, told(first))
+				return invalid("unexpected key", "has account %s, which appears neither in %s nor in any transfer", b.Account, told(first))
 			}
 			total += b.Amount
 		}
@@ -91,7 +91,7 @@ func CheckBalances(o BalanceOptions, ops []*sim.Op) Result {
 			}
 		}
 		if total != o.Total {
-			return invalid("wrong total", "and not %d", o.Total)
+			return invalid("wrong total", "does not add up to %d", o.Total)
 		}
 		result = Result{Verdict: Valid, Property: property}
 	}

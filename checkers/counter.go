@@ -128,7 +128,7 @@ func lateTotal(ops []*sim.Op, total *sim.Op, final bool) Result {
 		anomaly = "lost add"
 	}
 	return Result{Verdict: Invalid, Anomaly: anomaly, Ops: []*sim.Op{total},
-		Detail: fmt.Sprintf("%s is no sum of what was added: that is %d for certain, and perhaps up to %d less or %d more", told(total), must, -least, most)}
+		Detail: fmt.Sprintf("%s is not a possible total: acknowledged adds sum to %d, and indeterminate adds allow up to %d less or %d more", told(total), must, -least, most)}
 }
 
 // isSum tells whether some of the deltas add up to a number. It says so, too, if that is too long to search.
@@ -197,8 +197,8 @@ func (c *counter) check() Result {
 				anomaly = "phantom add"
 			}
 			return Result{Verdict: Invalid, Anomaly: anomaly, Ops: []*sim.Op{op},
-				Detail: fmt.Sprintf("%v of %v (steps %d–%d) is %d, which is not within %d and %d",
-					op.Input, op.Client, op.Call, op.Return, got, least, most)}
+				Detail: fmt.Sprintf("%v's %v (steps %d–%d) returned %d, outside the possible range from %d to %d",
+					op.Client, op.Input, op.Call, op.Return, got, least, most)}
 		}
 	}
 	return c.checkSums()
@@ -242,7 +242,7 @@ func (c *counter) checkSums() Result {
 		}
 		if got := int64(total.Output.(Sum)); len(may) <= mostPossible && !isSum(got-certain, may) {
 			return Result{Verdict: Invalid, Anomaly: "phantom add", Ops: []*sim.Op{total},
-				Detail: fmt.Sprintf("%s is no sum of what was added: %d for certain, and perhaps some of %v", told(total), certain, may)}
+				Detail: fmt.Sprintf("%s is not a possible total: acknowledged adds sum to %d, plus any subset of %v", told(total), certain, may)}
 		}
 	}
 	return Result{Verdict: Valid}

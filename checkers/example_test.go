@@ -18,7 +18,7 @@ func ExampleLinearizable() {
 	}
 	fmt.Println(checkers.Linearizable(checkers.KVModel(), history))
 	// Output:
-	// invalid always "a key-value store is linearizable": key x: get x → "old" of n2 has no place: after the 2 operations that can be ordered before it, the state is "new"
+	// invalid always "a key-value store is linearizable": key x: n2's get x returned "old", which no linearization allows: after the longest valid prefix (length 2), the state is "new"
 	//   order  steps  client  operation
 	//   1      10–14  n1      put x "old"
 	//   2      20–25  n1      put x "new"

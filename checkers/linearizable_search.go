@@ -45,7 +45,7 @@ func newSearch(m *Model, calls []call) *search {
 func (s *search) applyCall(state any, c *call) (next any, ok bool) {
 	next, ok = s.model.Step(state, c.input, c.output)
 	if !ok && c.unseen() {
-		panic(fmt.Sprintf("checkers: model %s refuses the unknown outcome of %v in state %v", s.model.Name, c.input, state))
+		panic(fmt.Sprintf("checkers: model %s rejects the unknown outcome of %v in state %v", s.model.Name, c.input, state))
 	}
 	return next, ok
 }

@@ -43,8 +43,7 @@ func (p *part) explainViolation(s *search, failed ...*sim.Op) string {
 
 	var b strings.Builder
 	c := &s.calls[stuck]
-	fmt.Fprintf(&b, "%s%v of %v has no place: after the %d operations that can be ordered before it, the state is %v",
-		p.label(), describeCall(c), c.op.Client, len(longest), state)
+	fmt.Fprintf(&b, "%s%s: after the longest valid prefix (length %d), the state is %v", p.label(), unlinearizable(c, ""), len(longest), state)
 	later := 0
 	rows := [][]string{{"order", "steps", "client", "operation"}}
 	addFailed := func(before uint64) {
@@ -71,7 +70,7 @@ func (p *part) explainViolation(s *search, failed ...*sim.Op) string {
 	addFailed(forever)
 	if skip := len(rows) - 1 - explained; skip > 0 {
 		kept := slices.DeleteFunc(slices.Clone(rows[1:1+skip]), func(row []string) bool { return row[0] != failedRow })
-		fmt.Fprintf(&b, "\n  (the first %d are left out)", skip-len(kept))
+		fmt.Fprintf(&b, "\n  (the first %d are omitted)", skip-len(kept))
 		rows = slices.Concat(rows[:1], kept, rows[1+skip:])
 	}
 	writeTable(&b, rows)
@@ -177,9 +176,32 @@ func withFailures(r Result, failed []*sim.Op) Result {
 		list = append(list, fmt.Sprintf("%d more", more))
 	}
 	headline, _, _ := strings.Cut(r.Detail, "\n")
-	r.Detail = fmt.Sprintf("%s; it would fit if %s, reported as failed, had taken effect%s",
+	r.Detail = fmt.Sprintf("%s; the history would be valid if %s, reported as failed, had taken effect%s",
 		headline, strings.Join(list, " and "), r.Detail[len(headline):])
 	return r
+}
+
+// unlinearizable describes a call that no linearization allows. A note, such as the call's steps, follows its input.
+func unlinearizable(c *call, note string) string {
+	if c.op.Outcome == sim.OK && !c.unseen() && c.output != nil {
+		return fmt.Sprintf("%v's %v%s returned %v, which no linearization allows", c.op.Client, c.op.Input, note, c.output)
+	}
+	return fmt.Sprintf("%v's %s%s cannot be linearized", c.op.Client, describeCall(c), note)
+}
+
+// notLinearizable is the result of a single-pass check that fails at a call.
+func notLinearizable(label string, c *call, why string) Result {
+	return Result{Verdict: Invalid, Anomaly: "not linearizable", Ops: witnesses(c.op),
+		Detail: label + unlinearizable(c, " (steps "+formatInterval(c)+")") + ": " + why}
+}
+
+// onlyStates explains such a failure by the states that were possible when the call completed.
+func onlyStates(states []string) string {
+	const most = 8
+	if more := len(states) - most; more > 0 {
+		states = append(states[:most], fmt.Sprintf("%d others", more))
+	}
+	return "when it completed the state could only be " + strings.Join(states, " or ") + ", and no earlier state fits either"
 }
 
 func describeCall(c *call) string {

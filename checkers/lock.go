@@ -111,7 +111,7 @@ func lock(budget int, ops []*sim.Op) Result {
 			switch {
 			case known && acquire != nil:
 				return Result{Verdict: Invalid, Anomaly: "mutual exclusion violated", Ops: []*sim.Op{acquire, op},
-					Detail: fmt.Sprintf("%s, which holds the lock since %s", told(op), told(acquire))}
+					Detail: fmt.Sprintf("%s succeeded although the client has held the lock since %s", told(op), told(acquire))}
 			case known:
 				acquired = append(acquired, op)
 				held[op.Client] = op
@@ -123,7 +123,7 @@ func lock(budget int, ops []*sim.Op) Result {
 				delete(held, op.Client)
 			case known:
 				return Result{Verdict: Invalid, Anomaly: "release without acquire", Ops: []*sim.Op{op},
-					Detail: told(op) + ", which does not hold the lock"}
+					Detail: told(op) + " succeeded although the client does not hold the lock"}
 			}
 		}
 	}
@@ -133,7 +133,7 @@ func lock(budget int, ops []*sim.Op) Result {
 		}
 	}
 	if a, b := clash(zones); a != nil {
-		until := "does not release it"
+		until := "never releases it"
 		if a.highBy != nil {
 			until = "begins to release it at step " + strconv.FormatInt(a.high, 10)
 		}

@@ -72,7 +72,7 @@ func (s *search) checkAsLog() (found passage, stuck int, ok bool) {
 			}
 			l, possible := lengthsFor(o, read)
 			if !possible {
-				p.missing = fmt.Sprintf("no log gives %d records", len(read))
+				p.missing = fmt.Sprintf("no state of the log returns %d records", len(read))
 				return p, i, true
 			}
 			p.reads[i] = l
@@ -137,14 +137,14 @@ func (p *logPass) endCall(i int) (ok bool) {
 		record, read := p.records[p.length]
 		switch {
 		case known && !p.begun[next]:
-			p.missing = fmt.Sprintf("it is over before %s, which is at offset %d", told(p.calls[next].op), p.length)
+			p.missing = fmt.Sprintf("it completed before the invocation of %s, which is at offset %d", told(p.calls[next].op), p.length)
 			return false
 		case known:
 		case read:
-			p.missing = fmt.Sprintf("nobody can have appended %q by its end, which is at offset %d", record, p.length)
+			p.missing = fmt.Sprintf("no append of %q can precede its completion, yet the record is at offset %d", record, p.length)
 			return false
 		case len(p.gaps) == 0:
-			p.missing = fmt.Sprintf("nobody can have appended a record at offset %d by its end", p.length)
+			p.missing = fmt.Sprintf("no append at offset %d can precede its completion", p.length)
 			return false
 		default:
 			next, p.gaps = p.gaps[0], p.gaps[1:]
@@ -169,7 +169,5 @@ func (p *logPass) order() []int { return slices.Clone(p.trail) }
 
 // refuse is the result where a call has no place.
 func (p *logPass) refuse(label string, stuck int) Result {
-	c := &p.calls[stuck]
-	return Result{Verdict: Invalid, Anomaly: "not linearizable", Ops: witnesses(c.op),
-		Detail: fmt.Sprintf("%s%s of %v (steps %s) has no place: %s", label, describeCall(c), c.op.Client, formatInterval(c), p.missing)}
+	return notLinearizable(label, &p.calls[stuck], p.missing)
 }

@@ -486,20 +486,20 @@ func TestCounter(t *testing.T) {
 			3-4  n2  total c -> 0`, Valid, ""},
 		{"a lost add", `
 			1-3  n1  add c 1
-			4-5  n2  total c -> 0`, Invalid, "total c of n2 (steps 4–5) is 0, which is not within 1 and 1"},
+			4-5  n2  total c -> 0`, Invalid, "n2's total c (steps 4–5) returned 0, outside the possible range from 1 to 1"},
 		{"an add that failed", `
 			1-3  n1  add c 1    fail
-			4-5  n2  total c -> 1`, Invalid, "is 1, which is not within 0 and 0"},
+			4-5  n2  total c -> 1`, Invalid, "returned 1, outside the possible range from 0 to 0"},
 		{"an info add, late", `
 			1-3  n1  add c 1    info
 			4-5  n2  total c -> 0
 			6-7  n2  total c -> 1`, Valid, ""},
 		{"an info add counted twice", `
 			1-3  n1  add c 1    info
-			4-5  n2  total c -> 2`, Invalid, "is 2, which is not within 0 and 1"},
+			4-5  n2  total c -> 2`, Invalid, "returned 2, outside the possible range from 0 to 1"},
 		{"a pending add not invoked yet", `
 			4-5  n2  total c -> 1
-			6-   n1  add c 1    pending`, Invalid, "not within 0 and 0"},
+			6-   n1  add c 1    pending`, Invalid, "range from 0 to 0"},
 		{"an info subtraction", `
 			1-2  n1  add c 5
 			3-4  n1  add c -3   info
@@ -508,19 +508,19 @@ func TestCounter(t *testing.T) {
 		{"a subtraction too many", `
 			1-2  n1  add c 5
 			3-4  n1  add c -3   info
-			5-6  n2  total c -> 1`, Invalid, "is 1, which is not within 2 and 5"},
+			5-6  n2  total c -> 1`, Invalid, "returned 1, outside the possible range from 2 to 5"},
 		{"a lost add behind one of unknown outcome", `
 			1-2  n1  add c 1
 			3-4  n3  add c 5    info
-			5-6  n2  total c -> 5`, Invalid, "is no sum of what was added: 1 for certain, and perhaps some of [5]"},
+			5-6  n2  total c -> 5`, Invalid, "is not a possible total: acknowledged adds sum to 1, plus any subset of [5]"},
 		{"half an add that is under way", `
 			1-2  n1  add c 2
 			3-9  n1  add c 4
 			4-8  n3  add c -4
-			5-6  n2  total c -> 4`, Invalid, "2 for certain, and perhaps some of [-4 4]"},
+			5-6  n2  total c -> 4`, Invalid, "sum to 2, plus any subset of [-4 4]"},
 		{"the first counter in order", `
 			1-2  n1  total d -> 1
-			1-2  n1  total c -> 7`, Invalid, "total c of n1"},
+			1-2  n1  total c -> 7`, Invalid, "n1's total c"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := Counter(history(t, c.history))

@@ -120,7 +120,7 @@ func keyed(name string, allows func(input any) bool) Model {
 // Holding is a model of registers or of a key-value store whose keys hold a text before the first operation.
 func (m Model) Holding(text string) Model {
 	if _, ok := m.Init.(keyState); !ok {
-		panic(fmt.Sprintf("checkers: %s has no keys that could hold a text", m.Name))
+		panic(fmt.Sprintf("checkers: %s has no keys that can hold a string", m.Name))
 	}
 	return m.beginning(Value{text, true})
 }

@@ -210,7 +210,7 @@ func decideLog(label string, calls []call) (Result, bool) {
 		case i > 0 && c.output == appends[i-1].output:
 			return invalid("inconsistent offsets", "two appends have the same offset", appends[i-1].op, c.op)
 		case latest != nil && c.op.Return < latest.op.Call:
-			return invalid("reordered records", "the one with the lower offset began when the other was over", c.op, latest.op)
+			return invalid("reordered records", "the append with the lower offset began after the other completed", c.op, latest.op)
 		case latest == nil || c.op.Call > latest.op.Call:
 			latest = c
 		}

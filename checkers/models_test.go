@@ -37,13 +37,13 @@ func TestLinearizable(t *testing.T) {
 		{"stale read", "register", `
 			1-2  n1  put x a
 			3-4  n1  put x b
-			5-6  n2  get x -> a`, Invalid, `key x: get x → "a" of n2 has no place: after the 2 operations that can be ordered before it, the state is "b"`},
+			5-6  n2  get x -> a`, Invalid, `key x: n2's get x returned "a", which no linearization allows: after the longest valid prefix (length 2), the state is "b"`},
 		{"intervals are closed: the same step is concurrent", "register", `
 			1-3  n1  put x a
 			3-4  n2  get x -> _`, Valid, ""},
 		{"one step later is not", "register", `
 			1-3  n1  put x a
-			4-5  n2  get x -> _`, Invalid, "get x → absent of n2"},
+			4-5  n2  get x -> _`, Invalid, "n2's get x returned absent"},
 		{"one step, three operations, one order", "register", `
 			7-7  n1  put x a
 			7-7  n2  get x -> _
@@ -54,10 +54,10 @@ func TestLinearizable(t *testing.T) {
 			2-3  n3  get x -> a
 			4-5  n3  get x -> b
 			2-3  n4  get x -> b
-			4-5  n4  get x -> a`, Invalid, "has no place"},
+			4-5  n4  get x -> a`, Invalid, "which no linearization allows"},
 		{"failures have not happened", "register", `
 			1-2  n1  put x a      fail
-			3-4  n2  get x -> a`, Invalid, "after the 0 operations"},
+			3-4  n2  get x -> a`, Invalid, "valid prefix (length 0)"},
 		{"an info write seen much later", "register", `
 			1-2  n1  put x a      info
 			3-4  n2  get x -> _
@@ -69,10 +69,10 @@ func TestLinearizable(t *testing.T) {
 		{"an info write seen and lost", "register", `
 			1-2  n1  put x a      info
 			3-4  n2  get x -> a
-			5-6  n2  get x -> _`, Invalid, "get x → absent of n2"},
+			5-6  n2  get x -> _`, Invalid, "n2's get x returned absent"},
 		{"an info write seen before it was invoked", "register", `
 			1-2  n2  get x -> a
-			3-4  n1  put x a      info`, Invalid, `get x → "a" of n2`},
+			3-4  n1  put x a      info`, Invalid, `n2's get x returned "a"`},
 		{"a pending write seen by one, not by another", "register", `
 			1-   n1  put x a      pending
 			2-5  n2  get x -> a
@@ -87,7 +87,7 @@ func TestLinearizable(t *testing.T) {
 			1-2  n2  put x b      info
 			3-4  n3  get x -> b
 			5-6  n3  get x -> a
-			7-8  n3  get x -> b`, Invalid, `get x → "b" of n3`},
+			7-8  n3  get x -> b`, Invalid, `n3's get x returned "b"`},
 		{"equal info writes happen once each", "register", `
 			1-2  n1  put x a      info
 			3-4  n1  put x a      info
@@ -96,7 +96,7 @@ func TestLinearizable(t *testing.T) {
 			9-10 n2  put x c
 			11-12 n3 get x -> a
 			13-14 n2 put x d
-			15-16 n3 get x -> a`, Invalid, `get x → "a" of n3`},
+			15-16 n3 get x -> a`, Invalid, `n3's get x returned "a"`},
 		{"registers are on their own", "register", `
 			1-2  n1  put x a
 			3-4  n1  put y b
@@ -104,7 +104,7 @@ func TestLinearizable(t *testing.T) {
 			7-8  n2  get y -> b`, Valid, ""},
 		{"the first key in order is reported", "register", `
 			1-2  n1  get y -> b
-			3-4  n1  get x -> a`, Invalid, `key x: get x → "a" of n1 has no place`},
+			3-4  n1  get x -> a`, Invalid, `key x: n1's get x returned "a", which no linearization allows`},
 
 		// Compare and set.
 		{"one of two swaps", "cas", `
@@ -117,7 +117,7 @@ func TestLinearizable(t *testing.T) {
 			3-6  n1  cas x a b -> swapped
 			3-6  n2  cas x a c -> swapped`, Invalid, `cas x "a" to `},
 		{"absent is not empty", "cas", `
-			1-2  n1  cas x _ b -> swapped`, Invalid, `cas x "_" to "b" → swapped of n1`},
+			1-2  n1  cas x _ b -> swapped`, Invalid, `n1's cas x "_" to "b" returned swapped`},
 		{"info swap took effect", "cas", `
 			1-2  n1  put x a
 			3-4  n1  cas x a b    info
@@ -130,7 +130,7 @@ func TestLinearizable(t *testing.T) {
 		{"info swap seen though it cannot apply", "cas", `
 			1-2  n1  put x c
 			3-4  n1  cas x a b    info
-			5-6  n2  get x -> b`, Invalid, `cas x "a" to "b" (info, but seen by step 6) of n1`},
+			5-6  n2  get x -> b`, Invalid, `n1's cas x "a" to "b" (info, but seen by step 6) cannot be linearized`},
 		{"info write explains a refused swap", "cas", `
 			1-2  n1  put x a
 			3-4  n1  put x b      info
@@ -138,7 +138,7 @@ func TestLinearizable(t *testing.T) {
 		{"nothing explains a refused swap", "cas", `
 			1-2  n1  put x a
 			5-6  n2  cas x a c -> not
-			7-8  n1  put x b      info`, Invalid, `cas x "a" to "c" → not swapped of n2`},
+			7-8  n1  put x b      info`, Invalid, `n2's cas x "a" to "c" returned not swapped`},
 		{"one info write explains two refused swaps, another does not", "cas", `
 			1-2  n1  put x c
 			3-4  n1  put x b      info
@@ -159,7 +159,7 @@ func TestLinearizable(t *testing.T) {
 			1-2  n1  put x a      info
 			1-2  n2  cas x a b    info
 			3-4  n4  get x -> b
-			5-6  n4  get x -> a`, Invalid, `get x → "a" of n4`},
+			5-6  n4  get x -> a`, Invalid, `n4's get x returned "a"`},
 
 		// Key-value.
 		{"appends in two orders", "kv", `
@@ -174,10 +174,10 @@ func TestLinearizable(t *testing.T) {
 		{"an info append is seen twice", "kv", `
 			1-2  n1  append x a;  info
 			3-4  n2  append x b;
-			5-6  n2  get x -> a;b;a;`, Invalid, `get x → "a;b;a;" of n2`},
+			5-6  n2  get x -> a;b;a;`, Invalid, `n2's get x returned "a;b;a;"`},
 		{"a retried append took effect twice", "kv", `
 			1-4  n1  append x a;
-			5-6  n2  get x -> a;a;`, Invalid, `get x → "a;a;" of n2`},
+			5-6  n2  get x -> a;a;`, Invalid, `n2's get x returned "a;a;"`},
 		{"an info delete", "kv", `
 			1-2  n1  put x a
 			3-4  n1  delete x     info
@@ -195,13 +195,13 @@ func TestLinearizable(t *testing.T) {
 			3-4  n1  delete x     info
 			5-6  n2  get x -> _
 			7-8  n2  put x b
-			9-10 n2  get x -> _`, Invalid, "get x → absent of n2"},
+			9-10 n2  get x -> _`, Invalid, "n2's get x returned absent"},
 		{"a delete that tells", "kv", `
 			1-2  n1  delete x -> deleted
 			1-2  n2  put x a`, Valid, ""},
 		{"a delete that lies", "kv", `
 			1-2  n1  delete x -> deleted
-			3-4  n2  put x a`, Invalid, "delete x → deleted of n1"},
+			3-4  n2  put x a`, Invalid, "n1's delete x returned deleted"},
 
 		// Logs.
 		{"offsets and reads", "log", `
@@ -213,16 +213,16 @@ func TestLinearizable(t *testing.T) {
 			7-8  n3  read l 3 1 ->`, Valid, ""},
 		{"two records at one offset", "log", `
 			1-2  n1  log l a -> 0
-			3-4  n2  log l b -> 0`, Invalid, `append l "b" → offset 0 of n2`},
+			3-4  n2  log l b -> 0`, Invalid, `n2's append l "b" returned offset 0`},
 		{"a gap", "log", `
-			1-2  n1  log l a -> 1`, Invalid, `append l "a" → offset 1 of n1`},
+			1-2  n1  log l a -> 1`, Invalid, `n1's append l "a" returned offset 1`},
 		{"an info append fills the gap", "log", `
 			1-   n2  log l b         info
 			1-2  n1  log l a -> 1
 			3-4  n1  read l 1 5 -> a`, Valid, ""},
 		{"an acknowledged record is lost", "log", `
 			1-2  n1  log l a -> 0
-			3-4  n2  read l 0 5 ->`, Invalid, `read l 5 from 0 → [] of n2`},
+			3-4  n2  read l 0 5 ->`, Invalid, `n2's read l 5 from 0 returned []`},
 		{"an info record appears late", "log", `
 			1-2  n1  log l a         info
 			3-4  n2  read l 0 5 ->
@@ -231,11 +231,11 @@ func TestLinearizable(t *testing.T) {
 		{"an info record appears twice", "log", `
 			1-2  n1  log l a         info
 			5-6  n3  log l b -> 1
-			7-8  n2  read l 0 5 -> a b a`, Invalid, `of n2 has no place`},
+			7-8  n2  read l 0 5 -> a b a`, Invalid, "n2's read l 5 from 0 returned"},
 		{"a short read that is not at the end", "log", `
 			1-2  n1  log l a -> 0
 			3-4  n1  log l b -> 1
-			5-6  n2  read l 0 5 -> a`, Invalid, `read l 5 from 0 → ["a"] of n2`},
+			5-6  n2  read l 0 5 -> a`, Invalid, `n2's read l 5 from 0 returned ["a"]`},
 	} {
 		t.Run(c.model+"/"+c.name, func(t *testing.T) {
 			m, ops := models[c.model], history(t, c.history)
@@ -266,7 +266,7 @@ func TestExplanation(t *testing.T) {
 	r := Linearizable(KVModel(), ops)
 	require.Equal(t, Invalid, r.Verdict)
 	require.Equal(t, strings.TrimSpace(`
-key x: get x → "b" of n3 has no place: after the 6 operations that can be ordered before it, the state is "bc"
+key x: n3's get x returned "b", which no linearization allows: after the longest valid prefix (length 6), the state is "bc"
   order  steps  client  operation
   1      1–4    n1      put x "a"
   2      2…     n2      put x "b" (info)
@@ -291,7 +291,7 @@ func TestExplanationIsTheLongest(t *testing.T) {
 	`)
 	for range 20 { // Porcupine's own order differs from time to time
 		require.Equal(t, strings.TrimSpace(`
-key x: get x → "q" of n3 has no place: after the 4 operations that can be ordered before it, the state is "ab"
+key x: n3's get x returned "q", which no linearization allows: after the longest valid prefix (length 4), the state is "ab"
   order  steps  client  operation
   1      1–9    n1      append x "a"
   2      1–9    n2      append x "b"
@@ -308,7 +308,7 @@ func TestLongExplanation(t *testing.T) {
 		fmt.Fprintf(&b, "%d-%d n1 put x %d\n", 2*i+1, 2*i+2, i)
 	}
 	detail := Linearizable(RegisterModel(), history(t, b.String()+"500-501 n2 get x -> 7")).Detail
-	require.Contains(t, detail, "the state is \"99\"\n  (the first 61 are left out)\n  order")
+	require.Contains(t, detail, "the state is \"99\"\n  (the first 61 are omitted)\n  order")
 	require.Equal(t, 1+1+1+explained, len(strings.Split(detail, "\n")))
 }
 
@@ -371,7 +371,7 @@ func TestModelPanics(t *testing.T) {
 		5-6  n1  cas x a b -> not`)
 	m.infer = nil
 	m.Step = func(state, input, output any) (any, bool) { return state, false }
-	assert.PanicsWithValue(t, `checkers: model a key-value store refuses the unknown outcome of put x "a" in state absent`,
+	assert.PanicsWithValue(t, `checkers: model a key-value store rejects the unknown outcome of put x "a" in state absent`,
 		func() { Linearizable(m, ops) })
 
 	assert.PanicsWithValue(t, "checkers: a register has no operation checkers.CAS",

@@ -117,7 +117,7 @@ func TestFencesGrow(t *testing.T) {
 	ops[2].Output = Fence(33)
 	r := Lock(0, ops)
 	require.Equal(t, "nonmonotonic fencing token", r.Anomaly)
-	require.Equal(t, "acquire → fence 33 of n2 (steps 4–6) comes after acquire → fence 33 of n1 (steps 1–2)", r.Detail)
+	require.Equal(t, "n2's acquire → fence 33 (steps 4–6) comes after n1's acquire → fence 33 (steps 1–2)", r.Detail)
 }
 
 // setModel is a set whose state is its elements in order.

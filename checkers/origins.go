@@ -38,14 +38,14 @@ func groundless(first Value, label string, calls []call) (Result, bool) {
 			switch {
 			case !known:
 				return Result{Verdict: Invalid, Anomaly: "phantom read", Ops: []*sim.Op{c.op},
-					Detail: fmt.Sprintf("%s%s reads what nobody wrote", label, told(c.op))}, true
+					Detail: fmt.Sprintf("%s%s returned a value that was never written", label, told(c.op))}, true
 			case c.ret >= from.at:
 				continue
 			}
 			r := Result{Verdict: Invalid, Anomaly: "future read", Ops: witnesses(c.op, from.by, from.since),
-				Detail: fmt.Sprintf("%s%s is over before %s", label, told(c.op), told(from.since))}
+				Detail: fmt.Sprintf("%s%s completed before %s began", label, told(c.op), told(from.since))}
 			if from.by != from.since {
-				r.Detail += fmt.Sprintf(", without which %s has no effect", told(from.by))
+				r.Detail += fmt.Sprintf(", without which %s cannot take effect", told(from.by))
 			}
 			return r, true
 		}

@@ -136,7 +136,7 @@ func (d *drawing) choose(ops []*sim.Op) {
 		d.note(undecidedRow, fmt.Sprintf("and %d more keys", more))
 	}
 	if left > 0 {
-		d.note(hiddenRow, fmt.Sprintf("%d of %d operations: there are too many", left, len(ops)))
+		d.note(hiddenRow, fmt.Sprintf("%d of %d operations: too many to show all", left, len(ops)))
 	}
 	if len(ops) == 0 {
 		d.note(hiddenRow, "there are no operations")
@@ -162,7 +162,7 @@ func (d *drawing) add(p *part, f judged) {
 		return
 	}
 	stuck := next.bars[p.places(f.search)[f.search.findStuckCall(f.search.longestOrder())]]
-	d.marks = append(d.marks, Mark{Row: ViolationRow, From: stuck.from, To: stuck.to, Text: "no place for " + stuck.text,
+	d.marks = append(d.marks, Mark{Row: ViolationRow, From: stuck.from, To: stuck.to, Text: "cannot linearize " + stuck.text,
 		Details: p.explainViolation(f.search), Colour: ViolationColour})
 }
 
@@ -303,7 +303,7 @@ func (d *drawing) bar(c *call) *bar {
 	}
 	if op.Outcome == sim.Info || op.Outcome == sim.Pending {
 		b.to = never
-		when = fmt.Sprintf("from step %d on; it may have an effect at any time since then, or none", op.Call)
+		when = fmt.Sprintf("from step %d on; it may take effect at any later time, or never", op.Call)
 		if timed {
 			when = fmt.Sprintf("%v, %s", op.Invoked, when)
 		}
@@ -469,7 +469,7 @@ func writeSafely(w io.Writer, page, title string) error {
 	_, rest, ok := strings.Cut(page, "<script>")
 	script, _, ok2 := strings.Cut(rest, "</script>")
 	if !ok || !ok2 || !strings.Contains(page, head) || !strings.Contains(page, untitled) {
-		return errors.New("checkers: this is no page of Porcupine's as it was")
+		return errors.New("checkers: Porcupine's page has an unexpected layout")
 	}
 	sum := sha256.Sum256([]byte(script))
 	policy := fmt.Sprintf(`<meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src 'sha256-%s'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'">`,

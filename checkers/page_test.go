@@ -111,7 +111,7 @@ func TestPageOfAnyHistory(t *testing.T) {
 			}
 			r := Linearizable(c.model, ops)
 			seen[r.Verdict]++
-			require.Equal(t, r.Verdict == Invalid, strings.Contains(d.shown(), "violation|no place for "))
+			require.Equal(t, r.Verdict == Invalid, strings.Contains(d.shown(), "violation|cannot linearize "))
 			switch r.Verdict {
 			case Valid:
 				require.True(t, complete)
@@ -190,7 +190,7 @@ func TestPageShowsOperationsAndMarks(t *testing.T) {
 	require.Equal(t, `|c2: put x "c" (fail)|band
 zoo|n1 leads|band
 ark|struck|point
-violation|no place for c2: get x → absent|band
+violation|cannot linearize c2: get x → absent|band
 zoo 2|n2 leads|band
 zoo|n3 leads|band
 `, d.shown())
@@ -262,15 +262,15 @@ func TestPageIsBounded(t *testing.T) {
 	add(1, "b", func(int) any { return Get{"b"} }, Value{"7", true})
 	add(10_000, "c", put("c"), nil)
 	page, d := pageOf(t, Page{}, RegisterModel(), ops)
-	require.Contains(t, d.shown(), "violation|no place for n1: get b")
-	require.Contains(t, d.shown(), "not shown|13000 of 15001 operations: there are too many|band")
+	require.Contains(t, d.shown(), "violation|cannot linearize n1: get b")
+	require.Contains(t, d.shown(), "not shown|13000 of 15001 operations: too many to show all|band")
 	require.Len(t, d.Partitions, 1)
 	require.Less(t, len(page), 2<<20)
 
 	// Of a key that has too many there is the verdict.
 	add(10_000, "b", put("b"), nil)
 	_, d = pageOf(t, Page{}, RegisterModel(), ops)
-	require.Equal(t, "violation|key b: not linearizable|band\nnot shown|22001 of 25001 operations: there are too many|band\n", d.shown())
+	require.Equal(t, "violation|key b: not linearizable|band\nnot shown|22001 of 25001 operations: too many to show all|band\n", d.shown())
 	require.Contains(t, d.Annotations[0].Details, "get b")
 
 	// A long state, and long operations, are cut.
@@ -291,7 +291,7 @@ func TestPageReplaysWhatWasSearched(t *testing.T) {
 	`))
 	require.Len(t, d.Partitions[0].PartialLinearizations[0], 2)
 	require.Equal(t, `n1: put x "a" (info)`, d.Partitions[0].History[0].Description)
-	require.Contains(t, d.shown(), "violation|no place for n3: get x")
+	require.Contains(t, d.shown(), "violation|cannot linearize n3: get x")
 }
 
 // A page of another make is not passed off as a safe one.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
-	"strings"
 )
 
 // pass is a search that goes through a history once, and keeps each state that it can have led to, with those of the
@@ -230,11 +229,5 @@ func (p *pass) refuse(label string, stuck int) Result {
 			states = append(states, text)
 		}
 	}
-	const most = 8
-	if more := len(states) - most; more > 0 {
-		states = append(states[:most], fmt.Sprintf("%d others", more))
-	}
-	return Result{Verdict: Invalid, Anomaly: "not linearizable", Ops: witnesses(c.op),
-		Detail: fmt.Sprintf("%s%s of %v (steps %s) has no place: at its end the state can only be %s, and it fits no earlier one",
-			label, describeCall(c), c.op.Client, formatInterval(c), strings.Join(states, " or "))}
+	return notLinearizable(label, c, onlyStates(states))
 }

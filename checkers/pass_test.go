@@ -171,7 +171,7 @@ func TestLongSwaps(t *testing.T) {
 	r := Linearizable(m, ops)
 	require.Equal(t, Invalid, r.Verdict, r.Detail)
 	require.Equal(t, "not linearizable", r.Anomaly)
-	require.Contains(t, r.Detail, `get → "75" of n3 (steps 33571–33582) has no place: at its end the state can only be "82" or "31" or`)
+	require.Contains(t, r.Detail, `n3's get (steps 33571–33582) returned "75", which no linearization allows: when it completed the state could only be "82" or "31" or`)
 	require.Len(t, r.Ops, 1)
 
 	ops = casLoad(1, 20_000, 5, 59, 5)
@@ -188,12 +188,12 @@ func TestLongSwaps(t *testing.T) {
 // TestGroundless names what cannot have been there.
 func TestGroundless(t *testing.T) {
 	for _, c := range []struct{ ops, detail string }{
-		{"1- n1 cas x a b info\n 2-3 n2 get x -> b", `key x: get x → "b" of n2 (steps 2–3) reads what nobody wrote`},
+		{"1- n1 cas x a b info\n 2-3 n2 get x -> b", `key x: n2's get x → "b" (steps 2–3) returned a value that was never written`},
 		{"1- n1 cas x a b info\n 2-3 n2 get x -> b\n 4- n3 put x a info",
-			`key x: get x → "b" of n2 (steps 2–3) is over before put x "a" of n3 (steps 4…), without which cas x "a" to "b" of n1 (steps 1…) has no effect`},
+			`key x: n2's get x → "b" (steps 2–3) completed before n3's put x "a" (steps 4…) began, without which n1's cas x "a" to "b" (steps 1…) cannot take effect`},
 		{"1-2 n1 append x a;\n 3-4 n2 get x -> a;b;\n 5-6 n1 append x b;",
-			`key x: get x → "a;b;" of n2 (steps 3–4) is over before append x "b;" of n1 (steps 5–6)`},
-		{"1-2 n1 append x a;\n 3-4 n2 get x -> a;b", `key x: get x → "a;b" of n2 (steps 3–4) reads what nobody wrote`},
+			`key x: n2's get x → "a;b;" (steps 3–4) completed before n1's append x "b;" (steps 5–6) began`},
+		{"1-2 n1 append x a;\n 3-4 n2 get x -> a;b", `key x: n2's get x → "a;b" (steps 3–4) returned a value that was never written`},
 		{"1-2 n1 append x aa\n 3-4 n2 get x -> c", ""}, // any piece may be of a longer text
 	} {
 		m := KVModel()

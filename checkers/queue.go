@@ -133,19 +133,19 @@ func queue(o QueueOptions, failed map[Enqueue]*sim.Op, ops []*sim.Op) Result {
 			case !ok && failed[Enqueue{d.Queue, name}] != nil:
 				in := failed[Enqueue{d.Queue, name}]
 				return Result{Verdict: Invalid, Anomaly: "unexpected element", Ops: witnesses(in, op),
-					Detail: fmt.Sprintf("%s has an element that %v failed to enqueue", told(op), in.Client)}
+					Detail: fmt.Sprintf("%s returned an element whose enqueue by %v failed", told(op), in.Client)}
 			case !ok:
 				return Result{Verdict: Invalid, Anomaly: "unexpected element", Ops: []*sim.Op{op},
-					Detail: told(op) + " has an element that nobody enqueued"}
+					Detail: told(op) + " returned an element that was never enqueued"}
 			case op.Return < elements[i].in.Call:
 				return Result{Verdict: Invalid, Anomaly: "unexpected element", Ops: []*sim.Op{op, elements[i].in},
-					Detail: fmt.Sprintf("%s is over before %s", told(op), told(elements[i].in))}
+					Detail: fmt.Sprintf("%s completed before %s began", told(op), told(elements[i].in))}
 			case elements[i].out != nil && o.AtLeastOnce:
 				again++
 				continue
 			case elements[i].out != nil:
 				return Result{Verdict: Invalid, Anomaly: "duplicated element", Ops: witnesses(elements[i].in, elements[i].out, op),
-					Detail: fmt.Sprintf("%s has what %s had", told(op), told(elements[i].out))}
+					Detail: fmt.Sprintf("%s returned the same element as %s", told(op), told(elements[i].out))}
 			}
 			elements[i].out = op
 		}
@@ -190,7 +190,7 @@ func lost(elements []queued, empty []*sim.Op, taken int) Result {
 		}
 		if taken--; taken < 0 {
 			return Result{Verdict: Invalid, Anomaly: "lost element", Ops: witnesses(e.in, last),
-				Detail: fmt.Sprintf("%s was over before %s, and nobody has %s", told(e.in), told(last), e.name)}
+				Detail: fmt.Sprintf("%s completed before %s, but %s was never dequeued", told(e.in), told(last), e.name)}
 		}
 	}
 	// An element that somebody has later on: in the queue for certain from the end of its Enqueue to the beginning of its
@@ -213,7 +213,7 @@ func lost(elements []queued, empty []*sim.Op, taken int) Result {
 		}
 		if longest != nil && longest.out != op && op.Return < longest.out.Call {
 			return Result{Verdict: Invalid, Anomaly: "lost element", Ops: witnesses(longest.in, op, longest.out),
-				Detail: fmt.Sprintf("%s, although %s was over before it and %s began after it", told(op), told(longest.in), told(longest.out))}
+				Detail: fmt.Sprintf("%s, although %s completed before it and %s began after it", told(op), told(longest.in), told(longest.out))}
 		}
 	}
 	return Result{Verdict: Valid}
@@ -249,11 +249,11 @@ func reordered(elements []queued, taken int) Result {
 		}
 		if stays != nil {
 			return Result{Verdict: Invalid, Anomaly: "lost element", Ops: witnesses(stays.in, e.in, e.out),
-				Detail: fmt.Sprintf("%s was over before %s, and nobody has %s, but %s", told(stays.in), told(e.in), stays.name, told(e.out))}
+				Detail: fmt.Sprintf("%s completed before %s, and %s was never dequeued, despite %s", told(stays.in), told(e.in), stays.name, told(e.out))}
 		}
 		if latest != nil && e.out.Return < latest.out.Call {
 			return Result{Verdict: Invalid, Anomaly: "reordered elements", Ops: witnesses(latest.in, e.in, e.out, latest.out),
-				Detail: fmt.Sprintf("%s was over before %s, but %s before %s", told(latest.in), told(e.in), told(e.out), told(latest.out))}
+				Detail: fmt.Sprintf("%s completed before %s, but %s completed before %s", told(latest.in), told(e.in), told(e.out), told(latest.out))}
 		}
 	}
 	return Result{Verdict: Valid}

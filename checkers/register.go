@@ -2,11 +2,9 @@ package checkers
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"math/bits"
 	"slices"
-	"strings"
 )
 
 // registerPass goes through the history of one key once, and keeps what the key may hold by now, with those of the operations
@@ -448,12 +446,5 @@ func (p *registerPass) refuse(label string, stuck int) Result {
 	for _, v := range p.held {
 		values = append(values, p.values.texts[v])
 	}
-	const most = 8
-	if more := len(values) - most; more > 0 {
-		values = append(values[:most], fmt.Sprintf("%d others", more))
-	}
-	c := &p.calls[stuck]
-	return Result{Verdict: Invalid, Anomaly: "not linearizable", Ops: witnesses(c.op),
-		Detail: fmt.Sprintf("%s%s of %v (steps %s) has no place: at its end the state can only be %s, and it fits no earlier one",
-			label, describeCall(c), c.op.Client, formatInterval(c), strings.Join(values, " or "))}
+	return notLinearizable(label, &p.calls[stuck], onlyStates(values))
 }

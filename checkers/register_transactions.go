@@ -101,7 +101,7 @@ func (h *txnHistory) readRegisters() [][]versionRead {
 			case RegisterRead:
 				key(m.Key)
 			default:
-				panic(fmt.Sprintf("checkers: %T is no operation of a transaction on registers", m))
+				panic(fmt.Sprintf("checkers: %T is not an operation of a transaction on registers", m))
 			}
 		}
 	}
@@ -142,7 +142,7 @@ func (h *txnHistory) readRegisters() [][]versionRead {
 				r := met[k]
 				switch {
 				case write != none && h.appends[write].txn == t && (r == nil || !r.wrote):
-					h.reportUnexpectedRead(Internal, "%s read what it had not written by then: in %[3]s, %[4]v", t, k, none, write)
+					h.reportUnexpectedRead(Internal, "%s read its own write before making it: in %[3]s, %[4]v", t, k, none, write)
 				case r == nil:
 					met[k] = &register{write: write, read: len(reads[k])}
 					reads[k] = append(reads[k], versionRead{t, write, none})
@@ -168,7 +168,7 @@ func (h *txnHistory) versionOf(t, key int32, m RegisterRead) (write int32, ok bo
 	write = h.appended(k, h.number(m.Value.Text))
 	if write == none {
 		h.find(Garbage, 1, func() (string, []int32) {
-			return h.tell("%s read %s as %s, which nobody wrote", h.name(t), k.name, plainText(m.Value.Text)), []int32{t}
+			return h.tell("%s read %s as %s, which was never written", h.name(t), k.name, plainText(m.Value.Text)), []int32{t}
 		}, k)
 		return none, false
 	}
@@ -367,7 +367,7 @@ func (s *txnSearch) registerSentence(l txnEdge, from, to string) string {
 	k, value := s.key(l), s.appends[l.why].element
 	switch {
 	case l.basis != plainData && l.kind == edgeWW:
-		return s.tell("%s held what %s wrote before it held %v, which %s wrote", k.name, from, value, to)
+		return s.tell("%s held the value that %s wrote before it held %v, which %s wrote", k.name, from, value, to)
 	case l.basis != plainData:
 		return s.tell("%s read %s before it held %v, which %s wrote", from, k.name, value, to)
 	}

@@ -35,7 +35,7 @@ func valuesOf(first Value, calls []call) *keyValues {
 	slices.Sort(lengths)
 	v.nameAll(first, calls, slices.Compact(lengths))
 	v.others = int32(len(v.texts))
-	v.texts = append(v.texts, "what nobody has found")
+	v.texts = append(v.texts, "a value that no operation observed")
 	return v
 }
 

@@ -127,18 +127,18 @@ func (h *setHistory) read(i int32, op *sim.Op) Result {
 		case !ok:
 			if add := h.failed[SetAdd{op.Input.(SetRead).Set, name}]; add != nil {
 				return Result{Verdict: Invalid, Anomaly: "unexpected element", Ops: witnesses(add, op),
-					Detail: fmt.Sprintf("%s has %s, which %s failed to add", told(op), name, add.Client)}
+					Detail: fmt.Sprintf("%s contains %s, whose add by %s failed", told(op), name, add.Client)}
 			}
 			return Result{Verdict: Invalid, Anomaly: "unexpected element", Ops: []*sim.Op{op},
-				Detail: fmt.Sprintf("%s has %s, which nobody added", told(op), name)}
+				Detail: fmt.Sprintf("%s contains %s, which was never added", told(op), name)}
 		case op.Return < h.elements[n].add.Call:
 			return Result{Verdict: Invalid, Anomaly: "unexpected element", Ops: []*sim.Op{op, h.elements[n].add},
-				Detail: fmt.Sprintf("%s has %s before %s", told(op), name, told(h.elements[n].add))}
+				Detail: fmt.Sprintf("%s contains %s before %s began", told(op), name, told(h.elements[n].add))}
 		}
 		e := &h.elements[n]
 		if k := len(e.in); k > 0 && e.in[k-1] == i {
 			return Result{Verdict: Invalid, Anomaly: "duplicated element", Ops: []*sim.Op{op},
-				Detail: fmt.Sprintf("%s has %s twice, at %s", told(op), name, places(op.Output.(Elements), name))}
+				Detail: fmt.Sprintf("%s contains %s twice, at %s", told(op), name, places(op.Output.(Elements), name))}
 		}
 		e.in = append(e.in, i)
 	}
@@ -165,15 +165,15 @@ func (h *setHistory) missing(e *setElement) Result {
 		return Result{Verdict: Valid}
 	}
 	lacks := h.reads[last]
-	name, why := "lost element", "which no later read has"
+	name, why := "lost element", "which no later read contains"
 	if slices.ContainsFunc(e.in, func(i int32) bool { return h.reads[i].Return >= lacks.Call }) {
 		if !h.options.Linearizable {
 			return Result{Verdict: Valid}
 		}
-		name, why = "stale read", "which others have"
+		name, why = "stale read", "which other reads contain"
 	}
 	return Result{Verdict: Invalid, Anomaly: name, Ops: witnesses(e.add, known, lacks),
-		Detail: fmt.Sprintf("%s lacks %s, %s, although %s was over before", told(lacks), e.name, why, told(known))}
+		Detail: fmt.Sprintf("%s lacks %s, %s, although %s completed earlier", told(lacks), e.name, why, told(known))}
 }
 
 // ordered looks for one order. That of reads is by size, as each has all that one before it has; an addition is between the
@@ -238,7 +238,7 @@ func (h *setHistory) ordered() Result {
 		}
 		if latest != nil && p.to < latest.Call {
 			return Result{Verdict: Invalid, Anomaly: "long fork", Ops: witnesses(latest, p.op),
-				Detail: fmt.Sprintf("by what reads have, %s comes before %s, which was over when it began", told(latest), told(p.op))}
+				Detail: fmt.Sprintf("the reads order %s before %s, which had completed when it began", told(latest), told(p.op))}
 		}
 		if next == nil || p.op.Call > next.Call {
 			next = p.op
@@ -259,9 +259,9 @@ func (h *setHistory) fork(reads []int32) Result {
 		for _, name := range other.Output.(Elements) {
 			if !has[name] {
 				return Result{Verdict: Invalid, Anomaly: "long fork", Ops: witnesses(one, other),
-					Detail: fmt.Sprintf("%s lacks %s, which %s has, and has what that one lacks", told(one), name, told(other))}
+					Detail: fmt.Sprintf("%s lacks %s, which %s contains, yet contains an element that the latter lacks", told(one), name, told(other))}
 			}
 		}
 	}
-	return Result{Verdict: Invalid, Anomaly: "long fork", Ops: []*sim.Op{one}, Detail: told(one) + " fits with no order of the others"}
+	return Result{Verdict: Invalid, Anomaly: "long fork", Ops: []*sim.Op{one}, Detail: told(one) + " is inconsistent with every order of the other operations"}
 }

@@ -63,7 +63,7 @@ var spreadStories = []story{
 		quiet n1 n2`, verdict: Valid},
 	{name: "invented", facts: `
 		write a x
-		hold n1 a 10 y`, verdict: Invalid, property: "no value is invented", detail: "n1 has a=y, which nobody wrote"},
+		hold n1 a 10 y`, verdict: Invalid, property: "no value is invented", detail: "n1 has a=y, which was never written"},
 	{name: "of another key", facts: `
 		write a x
 		hold n1 b 10 x`, verdict: Invalid, property: "no value is invented", detail: "n1 has b=x"},

@@ -40,7 +40,7 @@ func (w *Sweep) UnmarshalJSON(data []byte) error {
 	for _, p := range j.Properties {
 		q := slices.Index([]string{Always.String(), Sometimes.String(), Eventually.String()}, p.Quantifier)
 		if q < 0 {
-			return fmt.Errorf("a property has no quantifier %q", p.Quantifier)
+			return fmt.Errorf("a property has the unknown quantifier %q", p.Quantifier)
 		}
 		t := w.tally(Quantifier(q), p.Name)
 		t.Held, t.Runs, t.Violated, t.Undecided = p.Held, p.Runs, p.Violated, p.Undecided

@@ -314,7 +314,7 @@ func (r *TxnReport) Result() Result {
 		result.Detail = names[0] + " rules out " + weakest.String()
 	}
 	if weakest < StrictSerializable {
-		result.Detail += " and all that is stronger"
+		result.Detail += " and all stronger levels"
 	}
 	result.Detail += b.String()
 	return result

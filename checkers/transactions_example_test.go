@@ -24,7 +24,7 @@ func ExampleTransactions() {
 	}
 	// Output:
 	// valid always "isolation is at least snapshot isolation"
-	// invalid always "isolation is at least serializable": write skew rules out serializable and all that is stronger
+	// invalid always "isolation is at least serializable": write skew rules out serializable and all stronger levels
 	// write skew: #0 read bob without 1, which #1 appended; #1 read alice without 1, which #0 appended
 	//   #0  n1  10–15  read bob → [], append alice 1
 	//   #1  n2  11–14  read alice → [], append bob 1

@@ -164,7 +164,7 @@ func readTxns(ops []*sim.Op) *txnHistory {
 					h.read(t, key(m.Key), list)
 				}
 			default:
-				panic(fmt.Sprintf("checkers: %T is no operation of a transaction", m))
+				panic(fmt.Sprintf("checkers: %T is not an operation of a transaction", m))
 			}
 		}
 		for i := read; i < len(h.reads); i++ {
@@ -335,7 +335,7 @@ func (h *txnHistory) inspect(k *listKey, r *listRead, agreed int) {
 		switch {
 		case id == none:
 			h.find(Garbage, len(r.list), func() (string, []int32) {
-				return h.tell("%s read %v in %s, which nobody appended", h.name(r.txn), e, k.name), []int32{r.txn}
+				return h.tell("%s read %v in %s, which was never appended", h.name(r.txn), e, k.name), []int32{r.txn}
 			}, k)
 			continue
 		case h.stamp[id] == h.round:

@@ -87,7 +87,7 @@ var txnStories = []txnStory{
 
 	{name: "garbage", history: `
 		1-2  n1  x+1
-		3-4  n2  x=[1,7]`, found: "garbage read", proofs: []string{"#1 read 7 in x, which nobody appended"}},
+		3-4  n2  x=[1,7]`, found: "garbage read", proofs: []string{"#1 read 7 in x, which was never appended"}},
 	{name: "garbage, not the longest read", history: `
 		1-2  n1  x+1
 		1-2  n1  x+2
@@ -523,7 +523,7 @@ func TestTransactionsResult(t *testing.T) {
 	require.Equal(t, skew, r.Find(WriteSkew).Ops)
 	r.Options.Level = Serializable
 	require.Equal(t, skew, r.Result().Witnesses())
-	require.Equal(t, `invalid always "isolation is at least serializable": write skew rules out serializable and all that is stronger
+	require.Equal(t, `invalid always "isolation is at least serializable": write skew rules out serializable and all stronger levels
 write skew: #0 read x without 1, which #1 appended; #1 read y without 1, which #0 appended
   #0  n1  1–9  …, read x → [], …, append y 1
   #1  n2  2–8  read y → [], append x 1`, r.Result().String())

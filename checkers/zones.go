@@ -111,9 +111,9 @@ func decideRegister(first Value, label string, calls []call) (Result, bool) {
 	if _, ok := b.lowBy.Input.(Get); ok {
 		r.Anomaly = "new-old inversion"
 	}
-	r.Detail = fmt.Sprintf("%s%s goes back to %s, although %s was over before it", label, told(a.highBy), a.name, told(b.lowBy))
+	r.Detail = fmt.Sprintf("%s%s returned the stale value %s, although %s completed before it", label, told(a.highBy), a.name, told(b.lowBy))
 	if a.lowBy != nil {
-		r.Detail += fmt.Sprintf(", and %s had it before %s began", told(a.lowBy), told(b.highBy))
+		r.Detail += fmt.Sprintf(", and the value dates from %s, before %s began", told(a.lowBy), told(b.highBy))
 	}
 	r.Ops = witnesses(a.lowBy, a.highBy, b.lowBy, b.highBy)
 	return r, true
@@ -126,7 +126,7 @@ func witnesses(ops ...*sim.Op) []*sim.Op {
 	return slices.Compact(ops)
 }
 
-// told is an operation in a sentence: put x "1" of n3 (steps 5–9).
+// told is an operation in a sentence: n3's put x "1" (steps 5–9).
 func told(op *sim.Op) string {
 	text := fmt.Sprint(op.Input)
 	if op.Outcome == sim.OK && op.Output != nil {
@@ -136,5 +136,5 @@ func told(op *sim.Op) string {
 	if op.Outcome == sim.OK || op.Outcome == sim.Fail {
 		steps = strconv.FormatUint(op.Call, 10) + "–" + strconv.FormatUint(op.Return, 10)
 	}
-	return fmt.Sprintf("%s of %v (steps %s)", text, op.Client, steps)
+	return fmt.Sprintf("%v's %s (steps %s)", op.Client, text, steps)
 }

@@ -117,7 +117,7 @@ func TestZonesNamePhantoms(t *testing.T) {
 	require.Equal(t, "phantom read", r.Anomaly)
 	got, ok := decideKey(Value{}, "key x: ", partition(&m, ops)[0].calls)
 	require.True(t, ok)
-	require.Equal(t, `key x: get x → "7" of n0 (steps 1–2) reads what nobody wrote`, got.Detail)
+	require.Equal(t, `key x: n0's get x → "7" (steps 1–2) returned a value that was never written`, got.Detail)
 }
 
 // TestLongPartitions judges a million operations on one register, of which one in the middle is stale.

@@ -123,8 +123,8 @@ func TestStateOfAnotherRun(t *testing.T) {
 	code, stdout, stderr := run("state", file, "--view", "last")
 	require.Equal(t, 2, code)
 	require.Empty(t, stdout)
-	require.Regexp(t, `^\S+: \S+random.trace: this build does not repeat the run: it was recorded by .* with deep hash [0-9a-f]{16} `+
-		`after \d+ steps, and is [0-9a-f]{16} after \d+ by .*; record it anew\n$`, stderr)
+	require.Regexp(t, `^\S+: \S+random.trace: this build does not reproduce the run: .* recorded deep hash [0-9a-f]{16} `+
+		`after \d+ steps, but the replay has [0-9a-f]{16} after \d+ with .*; record it again\n$`, stderr)
 }
 
 // notJSON finds what the library says, which may change.

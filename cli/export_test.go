@@ -33,7 +33,7 @@ func TestExport(t *testing.T) {
 		code, stdout, stderr := seedbed(args...)
 		if f.Name == "elle" {
 			require.Equal(t, 2, code)
-			require.Contains(t, stderr, recording+`: elle reads histories of appends to lists and reads of them; operation #0 at step 14 is none: put d "v1;"`)
+			require.Contains(t, stderr, recording+`: elle supports only list appends and list reads; operation #0 at step 14 does not qualify: put d "v1;"`)
 			continue
 		}
 		require.Zero(t, code, stderr)
@@ -49,7 +49,7 @@ func TestExport(t *testing.T) {
 	code, stdout, stderr := seedbed("export", recording, "--format", "mermaid", "--out", filepath.Join(dir, "long"))
 	require.Equal(t, 2, code)
 	require.Empty(t, stdout)
-	require.Contains(t, stderr, "more than the 50,000 characters that Mermaid draws")
+	require.Contains(t, stderr, "exceeds Mermaid's limit of 50,000 characters")
 	require.NoFileExists(t, filepath.Join(dir, "long"))
 }
 
@@ -61,6 +61,6 @@ func TestExportOfAnotherRun(t *testing.T) {
 	code, stdout, stderr := run("export", recording, "--format", "jepsen")
 	require.Equal(t, 2, code)
 	require.Empty(t, stdout)
-	require.Contains(t, stderr, recording+": its history takes a run of its plan, and that is another run in this build: hash ")
+	require.Contains(t, stderr, recording+": extracting the history requires a replay, and this build does not reproduce the run: hash ")
 	require.Equal(t, 1, strings.Count(stderr, "\n"))
 }

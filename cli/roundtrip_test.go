@@ -186,10 +186,10 @@ func TestExplain(t *testing.T) {
 	for _, match := range []string{
 		`^test/stale seed=\d+  invalid always "linearizable": .*\n`,
 		`\n\S+ step \d+ +c\d asks for put \w "v\d+" \(#(\d+)\)\.\n`,
-		`\n\S+ step \d+ +n1 gets put \w "v\d+" from c\d, and keeps v\d+ in values\[\w\]`,
-		`\n\S+ step \d+ +c\d asks for get \w \(#(\d+)\), and hears from n2 at \S+: ok (absent|"v\d+")\.\n`,
-		`\n +When n2 answered #\d+, it had not heard of #\d+ from any other server\.\n`,
-		`\n +Once all was over, it violates always "linearizable": key \w: get \w → (absent|"v\d+") of c\d has no place: .*\n$`,
+		`\n\S+ step \d+ +n1 receives put \w "v\d+" from c\d, and stores v\d+ in values\[\w\]`,
+		`\n\S+ step \d+ +c\d invokes get \w \(#(\d+)\), and receives the result at \S+ from n2: ok (absent|"v\d+")\.\n`,
+		`\n +When n2 answered #\d+, no other server had told it about #\d+\.\n`,
+		`\n +The completed run violates always "linearizable": key \w: c\d's get \w returned (absent|"v\d+"), which no linearization allows: .*\n$`,
 	} {
 		require.Regexp(t, match, out.String())
 	}
@@ -216,7 +216,7 @@ func TestExplainValue(t *testing.T) {
 	told := out.String()
 	require.Regexp(t, `^raft/kv seed=7  valid\n\S+ step \d+ +c3 asks for .* \(#3\)\.\n`, told)
 	require.Regexp(t, `\n\S+ step \d+ +n\d gets Request\{#3 .* from c3`, told, "messages have the operation's name")
-	require.Regexp(t, `\n\S+ step \d+ +c3 hears from n\d of #3: `, told)
+	require.Regexp(t, `\n\S+ step \d+ +c3 receives the result of #3 from n\d: `, told)
 	out.Reset()
 	require.Zero(t, cli.Run([]string{"explain", file, "--value", "#3"}, &out, &stderr, registry), stderr.String())
 	require.Equal(t, told, out.String())

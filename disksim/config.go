@@ -88,7 +88,7 @@ func (m *Mode) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("disksim: no crash mode %q", text)
+	return fmt.Errorf("disksim: unknown crash mode %q", text)
 }
 
 // MarshalText writes an Aftermath as its String.
@@ -98,7 +98,7 @@ func (a Aftermath) MarshalText() ([]byte, error) { return []byte(a.String()), ni
 func (a *Aftermath) UnmarshalText(text []byte) error {
 	i := slices.Index(aftermathNames[:], string(text))
 	if i < 0 {
-		return fmt.Errorf("disksim: no aftermath %q", text)
+		return fmt.Errorf("disksim: unknown aftermath %q", text)
 	}
 	*a = Aftermath(i)
 	return nil

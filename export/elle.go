@@ -49,7 +49,7 @@ type lists struct {
 // learn makes sure that an operation is one on lists.
 func (l *lists) learn(op *sim.Op) error {
 	refuse := func(why string) error {
-		return fmt.Errorf("elle reads histories of appends to lists and reads of them; operation #%d at step %d is none: %v: %s",
+		return fmt.Errorf("elle supports only list appends and list reads; operation #%d at step %d does not qualify: %v: %s",
 			op.ID, op.Call, op.Input, why)
 	}
 	switch o := op.Input.(type) {
@@ -63,15 +63,15 @@ func (l *lists) learn(op *sim.Op) error {
 		}
 		switch {
 		case end == "" || strings.Count(o.Text, end) > 1 || l.end != "" && end != l.end:
-			return refuse("its text does not end in what ends the others, and is nowhere else")
+			return refuse("its value must contain the other values' delimiter exactly once, at the end")
 		case l.elements[o.Text] > 0:
-			return refuse("its text was appended before")
+			return refuse("its value was already appended")
 		}
 		l.end = end
 		l.number(o.Text)
 		return nil
 	default:
-		return refuse("it does something else")
+		return refuse("it is neither an append nor a read")
 	}
 }
 

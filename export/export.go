@@ -62,7 +62,7 @@ func (f *Format) Write(w io.Writer, r Run) error {
 	}
 	r.First, r.Last = max(r.First, first), min(r.Last, last)
 	if r.First <= r.Last && r.Last-r.First >= math.MaxUint32 {
-		return fmt.Errorf("steps %d to %d are more than can be exported at once", r.First, r.Last)
+		return fmt.Errorf("steps %d to %d are too many to export at once", r.First, r.Last)
 	}
 	e := &exporter{Run: r, header: r.Trace.Header(), w: bufio.NewWriterSize(w, 1<<16)}
 	if err := f.write(e); err != nil {

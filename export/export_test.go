@@ -74,7 +74,7 @@ func TestLongDiagramsAreRefused(t *testing.T) {
 	r := catalogued(t, "raft/kv", 7)
 	var out bytes.Buffer
 	err := export.Find("mermaid").Write(&out, r)
-	require.ErrorContains(t, err, "more than the 50,000 characters that Mermaid draws; choose fewer with --from-step and --to-step")
+	require.ErrorContains(t, err, "exceeds Mermaid's limit of 50,000 characters; choose fewer with --from-step and --to-step")
 	require.Empty(t, out.String())
 }
 

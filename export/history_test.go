@@ -93,12 +93,12 @@ func TestElleReadsListsOnly(t *testing.T) {
 	ops := checkElle(t, written(t, "elle", history(t, appended("a;"), appended("b;"), read)))
 	require.Equal(t, [][]any{{"r", "x", []any{2.0, 1.0, 3.0}}}, ops[5].Value)
 	for want, op := range map[string]sim.Op{
-		"its text was appended before":                                       appended("a;"),
-		"its text does not end in what ends the others, and is nowhere else": appended("a:"),
-		"it does something else":                                             {Input: checkers.Put{Key: "x"}, Outcome: sim.OK},
+		"its value was already appended":                                              appended("a;"),
+		"its value must contain the other values' delimiter exactly once, at the end": appended("a:"),
+		"it is neither an append nor a read":                                          {Input: checkers.Put{Key: "x"}, Outcome: sim.OK},
 	} {
 		err := export.Find("elle").Write(&bytes.Buffer{}, history(t, appended("a;"), op))
-		require.ErrorContains(t, err, "operation #1 at step 2 is none")
+		require.ErrorContains(t, err, "operation #1 at step 2 does not qualify")
 		require.ErrorContains(t, err, want)
 	}
 }

@@ -18,7 +18,7 @@ const maxDiagram = 50_000
 // maxLabel is how many characters of a text a diagram shows.
 const maxLabel = 100
 
-var errLongDiagram = errors.New("a sequence diagram of these steps has more than the 50,000 characters that Mermaid draws; " +
+var errLongDiagram = errors.New("a sequence diagram of these steps exceeds Mermaid's limit of 50,000 characters; " +
 	"choose fewer with --from-step and --to-step, or shrink the run")
 
 // mermaid writes a sequence diagram: packets as they arrive, with a cross where they are lost, and as notes what nodes

@@ -266,7 +266,7 @@ func (s *spans) effect(h *handler, t *trace.Step) {
 	case sim.KindInvoke:
 		s.invoke(h, t)
 	case sim.KindReturn:
-		id, rest := opText(t.Text)
+		id, rest := t.Operation()
 		s.finish(id, t, rest)
 	case sim.KindSync:
 		s.sync(h, t)
@@ -284,7 +284,7 @@ func (s *spans) effect(h *handler, t *trace.Step) {
 
 // invoke begins an operation: from now on the handler sends for it.
 func (s *spans) invoke(h *handler, t *trace.Step) {
-	id, rest := opText(t.Text)
+	id, rest := t.Operation()
 	s.finish(id, t, sim.Pending.String()) // no run gives a number again; but what is below that operation needs it
 	s.open[id] = &operation{Step: *t, text: rest}
 	root := s.index(t.N)

@@ -273,13 +273,13 @@ func (p *timeline) effect(h *handler, s *trace.Step) {
 	case s.Kind == sim.KindSync:
 		p.instant(s.Node, laneHandlers, s, "sync", cmp.Or(s.Text, "sync"))
 	case s.Kind == sim.KindInvoke:
-		number, text := opText(s.Text)
+		number, text := s.Operation()
 		if o := p.open.take(number); o != nil { // no run gives a number again
 			p.operation(o, s.At, sim.Pending.String())
 		}
 		p.open[number] = &operation{*s, number, text, p.freeLane(s.Node)}
 	case s.Kind == sim.KindReturn:
-		number, text := opText(s.Text)
+		number, text := s.Operation()
 		if o := p.open.take(number); o != nil { // else it began before the window
 			p.operation(o, s.At, text)
 		}

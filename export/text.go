@@ -55,12 +55,6 @@ func oneLine(text string) string {
 	}, strings.ToValidUTF8(text, "\ufffd"))
 }
 
-// opText divides the text of an invocation or a return, "#12 put(x, 1)", in its number and the rest.
-func opText(text string) (id, rest string) {
-	id, rest, _ = strings.Cut(text, " ")
-	return id, rest
-}
-
 // outcome divides the text of a return, without its number, in the outcome and what came of it.
 func outcome(rest string) (outcome, result string) {
 	outcome, result, _ = strings.Cut(rest, " ")

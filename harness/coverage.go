@@ -180,12 +180,12 @@ func (t *Tally) unreachedTargets() (names []string) {
 	never := t.Uncovered()
 	for _, fact := range t.Scenario.Space.Facts {
 		if slices.Contains(never, fact) {
-			names = append(names, fmt.Sprintf("a fact %q, which its Space.Facts names", fact))
+			names = append(names, fmt.Sprintf("a fact %q, which is declared in Space.Facts", fact))
 		}
 	}
 	for _, role := range t.Scenario.roleNames() {
 		if slices.Contains(never, roleCoverageName(role)) {
-			names = append(names, fmt.Sprintf("a node with SetRole(%q), which its Space.Roles names", role))
+			names = append(names, fmt.Sprintf("a node with SetRole(%q), which is declared in Space.Roles", role))
 		}
 	}
 	return names

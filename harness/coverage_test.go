@@ -89,6 +89,6 @@ func TestNamesThatNothingHas(t *testing.T) {
 	s.Space.Facts, s.Space.Roles = []string{"holds", "hold"}, []string{"holder", "next holdr"}
 	require.Empty(t, sweep(s, 1, harness.MinSeeds-1, 2).Missing())
 	require.Equal(t, []string{
-		`a fact "hold", which its Space.Facts names`, `a node with SetRole("holdr"), which its Space.Roles names`,
+		`a fact "hold", which is declared in Space.Facts`, `a node with SetRole("holdr"), which is declared in Space.Roles`,
 	}, sweep(s, 1, harness.MinSeeds, 2).Missing())
 }

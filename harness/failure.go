@@ -35,9 +35,9 @@ func (d *Divergence) String() string {
 	case d.Step == 0:
 		return d.Why
 	case d.One == d.Two:
-		return fmt.Sprintf("step %d differs in what does not show, or in what was written to disks before it: %s", d.Step, d.One)
+		return fmt.Sprintf("step %d differs in data that is not printed, or in earlier disk writes: %s", d.Step, d.One)
 	}
-	return fmt.Sprintf("step %d differs: %s; and again: %s", d.Step, d.One, d.Two)
+	return fmt.Sprintf("step %d differs: %s; in the second run: %s", d.Step, d.One, d.Two)
 }
 
 // Confirm runs a failed run's plan again, twice, and tells whether they were the same run.
@@ -62,8 +62,8 @@ func (s *Scenario) Confirm(first *Result) (*Failure, error) {
 	case again.DeepHash != third.DeepHash || again.Hash != third.Hash:
 		f.Divergence, err = findDivergence(hashes, otherHashes, f.Trace, other.Bytes())
 	case again.Hash != first.Hash || again.Steps != first.Steps:
-		f.Divergence = &Divergence{Why: fmt.Sprintf("the first run had hash %016x after %d steps, two runs of its plan had %016x after %d: "+
-			"something outlives a run", first.Hash, first.Steps, again.Hash, again.Steps)}
+		f.Divergence = &Divergence{Why: fmt.Sprintf("the first run had hash %016x after %d steps, but two replays of its plan had %016x after %d: "+
+			"state leaks from one run into the next", first.Hash, first.Steps, again.Hash, again.Steps)}
 	}
 	return f, err
 }
@@ -167,7 +167,7 @@ func findDivergence(a, b []uint64, traceA, traceB []byte) (*Divergence, error) {
 		n++
 	}
 	if n == len(a) && n == len(b) {
-		return &Divergence{Why: fmt.Sprintf("all %d steps are the same, but not what was written to disks after the last of them", n)}, nil
+		return &Divergence{Why: fmt.Sprintf("all %d steps are identical, but the disk writes after the last step differ", n)}, nil
 	}
 	d := &Divergence{Step: uint64(n + 1)}
 	var err error
@@ -194,7 +194,7 @@ func stepText(file []byte, n uint64) (string, error) {
 		err := trace.Print(&b, r.Header(), trace.Steps(s))
 		return strings.Join(strings.Fields(b.String()), " "), err
 	}
-	return "the run was over", nil
+	return "the run had ended", nil
 }
 
 // mostPrinted is how many bytes of a text are printed.

@@ -204,7 +204,7 @@ func TestConfirmShorter(t *testing.T) {
 	d := confirm(t, s, toyPlan(s, 0)).Divergence
 	require.NotNil(t, d)
 	require.Regexp(t, `^\d+ 1\.000s n. fact returned$`, d.One)
-	require.Equal(t, "the run was over", d.Two)
+	require.Equal(t, "the run had ended", d.Two)
 }
 
 func TestConfirmLeaky(t *testing.T) {
@@ -212,8 +212,8 @@ func TestConfirmLeaky(t *testing.T) {
 	f := confirm(t, s, toyPlan(s, 0))
 	require.NotNil(t, f.Divergence)
 	require.Zero(t, f.Divergence.Step)
-	require.Regexp(t, `^the first run had hash [0-9a-f]{16} after \d+ steps, two runs of its plan had [0-9a-f]{16} after \d+: `+
-		`something outlives a run$`, f.Divergence.String())
+	require.Regexp(t, `^the first run had hash [0-9a-f]{16} after \d+ steps, but two replays of its plan had [0-9a-f]{16} after \d+: `+
+		`state leaks from one run into the next$`, f.Divergence.String())
 	require.Contains(t, failureText(t, f), "--- DETERMINISM: toy/leaky  seed=4711  the first run had hash ")
 }
 
@@ -227,11 +227,11 @@ func TestConfirmUnsteadyWrite(t *testing.T) {
 	p := toyPlan(s, 0)
 	d := confirm(t, s, p).Divergence
 	require.NotNil(t, d)
-	require.Equal(t, "step 5 differs in what does not show, or in what was written to disks before it: 5 1.000s n3 timer pass", d.String())
+	require.Equal(t, "step 5 differs in data that is not printed, or in earlier disk writes: 5 1.000s n3 timer pass", d.String())
 	p.Nodes = 1
 	d = confirm(t, s, p).Divergence
 	require.NotNil(t, d)
-	require.Equal(t, "all 2 steps are the same, but not what was written to disks after the last of them", d.String())
+	require.Equal(t, "all 2 steps are identical, but the disk writes after the last step differ", d.String())
 }
 
 type writer string

@@ -14,7 +14,7 @@ import (
 func (s *Scenario) History(h trace.Header, o Options) ([]*sim.Op, error) {
 	var p nemesis.Plan
 	if err := json.Unmarshal(h.Plan, &p); err != nil {
-		return nil, fmt.Errorf("the trace has no plan to run again: %w", err)
+		return nil, fmt.Errorf("the trace has no plan to replay: %w", err)
 	}
 	if err := s.Check(p); err != nil {
 		return nil, fmt.Errorf("the plan in the trace: %w", err)
@@ -28,7 +28,7 @@ func (s *Scenario) History(h trace.Header, o Options) ([]*sim.Op, error) {
 		r = unjudged.Run(p, o)
 	}
 	if r.Hash != h.Hash || r.DeepHash != h.DeepHash {
-		return nil, fmt.Errorf("its history takes a run of its plan, and that is another run in this build: hash %016x, deep hash %016x, "+
+		return nil, fmt.Errorf("extracting the history requires a replay, and this build does not reproduce the run: hash %016x, deep hash %016x, "+
 			"where the trace has %016x and %016x; use the build that recorded it", r.Hash, r.DeepHash, h.Hash, h.DeepHash)
 	}
 	return s.convertHistory(r.History), nil

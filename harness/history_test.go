@@ -50,9 +50,9 @@ func TestHistoryOfAnotherRunIsRefused(t *testing.T) {
 	other := h
 	other.DeepHash++
 	_, err := s.History(other, harness.Options{})
-	require.ErrorContains(t, err, "that is another run in this build: hash ")
+	require.ErrorContains(t, err, "this build does not reproduce the run: hash ")
 	other = h
 	other.Plan = nil
 	_, err = s.History(other, harness.Options{})
-	require.ErrorContains(t, err, "the trace has no plan to run again")
+	require.ErrorContains(t, err, "the trace has no plan to replay")
 }

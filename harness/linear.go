@@ -84,7 +84,7 @@ type meanwhile struct {
 	says    []rule
 	instant []string // names of faults that are over at once
 	now     checkers.Moment
-	armed   []string        // faults that wait for a sync or an effect of their node
+	armed   []trace.Fault   // faults that wait for a sync or an effect of their node
 	direct  checkers.Moment // of the latest fault that does not wait
 	open    []begun
 	marks   []checkers.Mark
@@ -117,7 +117,7 @@ func collectMarks(t *trace.Reader, p *nemesis.Plan) ([]checkers.Mark, error) {
 	}
 	for _, e := range p.Faults {
 		if nemesis.Instant(e.Fault) {
-			m.instant = append(m.instant, faultName(e.Fault.String()))
+			m.instant = append(m.instant, trace.ParseFault(e.Fault.String()).Kind)
 		}
 	}
 	for s, err := range t.All() {
@@ -136,18 +136,12 @@ func collectMarks(t *trace.Reader, p *nemesis.Plan) ([]checkers.Mark, error) {
 	return m.marks, nil
 }
 
-// faultName is how a fault's text begins.
-func faultName(text string) string {
-	name, _, _ := strings.Cut(text, "{")
-	return name
-}
-
 func (m *meanwhile) handleStep(s *trace.Step) {
 	m.now = checkers.Moment{Step: s.N, At: s.At}
 	node := m.header.Name(s.Node)
 	switch s.Kind {
 	case sim.KindFault:
-		m.handleFault(s.Text)
+		m.handleFault(trace.ParseFault(s.Text))
 	case sim.KindCrash:
 		m.triggerArmedFaults(node, false)
 		m.endMark(node + " is paused")
@@ -174,47 +168,40 @@ func (m *meanwhile) handleStep(s *trace.Step) {
 }
 
 // handleFault begins and ends faults; those without effect are left out.
-func (m *meanwhile) handleFault(text string) {
-	what, _, moot := strings.Cut(text, " is moot: ")
-	if struck, healed := strings.CutPrefix(what, "Healed "); healed {
-		if i := slices.Index(m.armed, struck); i >= 0 && !slices.ContainsFunc(m.open, func(b begun) bool { return b.name == struck }) {
+func (m *meanwhile) handleFault(f trace.Fault) {
+	switch {
+	case f.Healed:
+		i := slices.IndexFunc(m.armed, func(armed trace.Fault) bool { return armed.Text == f.Text })
+		if i >= 0 && !slices.ContainsFunc(m.open, func(b begun) bool { return b.name == f.Text }) {
 			m.armed = slices.Delete(m.armed, i, i+1)
 		}
-		m.endMark(struck)
-		return
-	}
-	if moot {
-		return
-	}
-	if trap.MatchString(text) {
-		m.armed = append(m.armed, text)
-		return
-	}
-	m.direct = m.now
-	m.beginMark(faultRow, faultColour, text, text, text)
-	if slices.Contains(m.instant, faultName(text)) {
-		m.endMark(text)
+		m.endMark(f.Text)
+	case f.Moot:
+	case f.Armed != "":
+		m.armed = append(m.armed, f)
+	default:
+		m.direct = m.now
+		m.beginMark(faultRow, faultColour, f.Text, f.Text, f.Text)
+		if slices.Contains(m.instant, f.Kind) {
+			m.endMark(f.Text)
+		}
 	}
 }
-
-// trap matches a crash or a pause that waits for a sync or an effect. The group is its target: a node, a role, or all.
-var trap = regexp.MustCompile(`^\w+\{(.+) (?:(?:before|inside|after) sync|before effect \d+)\}$`)
 
 // nodeName tells the name of a node from a role.
 var nodeName = regexp.MustCompile(`^[a-z]\d+$`)
 
 // triggerArmedFaults begins the armed faults that a crash or a pause of a node carries out.
 func (m *meanwhile) triggerArmedFaults(node string, pause bool) {
-	m.armed = slices.DeleteFunc(m.armed, func(text string) bool {
-		target := trap.FindStringSubmatch(text)[1]
-		if target != node && nodeName.MatchString(target) || pause != (faultName(text) == "Pause") {
+	m.armed = slices.DeleteFunc(m.armed, func(f trace.Fault) bool {
+		if f.Armed != node && nodeName.MatchString(f.Armed) || pause != (f.Kind == "Pause") {
 			return false
 		}
 		// Another fault may get there first. The disk is damaged all the same, by whichever crash comes next.
-		if m.direct.Step+1 == m.now.Step && m.direct.At == m.now.At && nemesis.TellingOf(text) != nemesis.TellDamage {
+		if m.direct.Step+1 == m.now.Step && m.direct.At == m.now.At && nemesis.TellingOf(f.Text) != nemesis.TellDamage {
 			return false
 		}
-		m.beginMark(faultRow, faultColour, text, text, text)
+		m.beginMark(faultRow, faultColour, f.Text, f.Text, f.Text)
 		return true
 	})
 }

@@ -87,7 +87,7 @@ func TestLinearPage(t *testing.T) {
 	require.Regexp(t, `(?m)^c\d: put \w "v\d+;"$`, operations)
 	require.NotEmpty(t, rows["violation"])
 	for _, a := range rows["violation"] {
-		require.Regexp(t, `^no place for c\d: `, a.Description)
+		require.Regexp(t, `^cannot linearize c\d: `, a.Description)
 	}
 
 	// What the trace tells is there, once.

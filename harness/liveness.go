@@ -92,7 +92,7 @@ func (r *Run) Liveness(name string, p Progress) {
 			}
 		}
 		r.over = true // what does not happen is of no step
-		property.Violatef("after %v without progress, %v after everything was healed (%s): %s",
+		property.Violatef("after %v without progress, %v after all faults healed (%s): %s",
 			now.Sub(last), now.Sub(r.QuietFrom()), limit, p.Waiting())
 	}
 	r.waits++
@@ -140,7 +140,7 @@ func (r *Run) Unanswered() string {
 	if slices.ContainsFunc(history, func(op *sim.Op) bool { return op.Outcome == sim.OK }) {
 		return ""
 	}
-	return fmt.Sprintf("of %d operations none has succeeded", len(history))
+	return fmt.Sprintf("none of %d operations succeeded", len(history))
 }
 
 // TailOps is the progress of clients: all operations invoked in the quiet tail succeed, and none is left. idle reports that
@@ -181,13 +181,13 @@ func (r *Run) TailOps(idle func() bool) Progress {
 				switch op.Outcome {
 				case sim.OK:
 				case sim.Pending:
-					open = append(open, fmt.Sprintf("%s of %s is open since %s", op.Input, r.Name(op.Client), op.Invoked))
+					open = append(open, fmt.Sprintf("%s's %s has been pending since %s", r.Name(op.Client), op.Input, op.Invoked))
 				default:
-					open = append(open, fmt.Sprintf("%s of %s ended as %s at %s", op.Input, r.Name(op.Client), op.Outcome, op.Ended))
+					open = append(open, fmt.Sprintf("%s's %s ended as %s at %s", r.Name(op.Client), op.Input, op.Outcome, op.Ended))
 				}
 			}
 			if len(open) == 0 {
-				return "operations are still to come"
+				return "some operations have not been invoked yet"
 			}
 			if more := len(open) - 3; more > 0 {
 				open = append(open[:3], fmt.Sprintf("%d more", more))

@@ -53,10 +53,10 @@ func TestLivenessRestartsItsBudgetOnProgress(t *testing.T) {
 		{"within the tail", 0, []time.Duration{step}, "", clock.Time(3 * time.Second)},
 		{"after the tail", 0, []time.Duration{step, step}, "", clock.Time(3200 * ms)},
 		{"slower than the budget", 0, []time.Duration{step, 1200 * ms},
-			"after 1s without progress, 1.6s after everything was healed (Progress.Budget is 1s): it is a long way", clock.Time(3600 * ms)},
+			"after 1s without progress, 1.6s after all faults healed (Progress.Budget is 1s): it is a long way", clock.Time(3600 * ms)},
 		{"of many steps", 0, slices.Repeat([]time.Duration{step}, 50), "", clock.Time(32 * time.Second)},
 		{"without an end", 500 * ms, slices.Repeat([]time.Duration{step}, 50),
-			"after 200ms without progress, 2s after everything was healed (Progress.Whole is 1s after the tail): it is a long way", clock.Time(4 * time.Second)},
+			"after 200ms without progress, 2s after all faults healed (Progress.Whole is 1s after the tail): it is a long way", clock.Time(4 * time.Second)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := walkWithin(c.whole, c.spans)

@@ -27,10 +27,10 @@ func ThisBuild() string {
 func (s *Scenario) Warnings(p nemesis.Plan) []string {
 	var list []string
 	if p.Build != "" && p.Build != ThisBuild() {
-		list = append(list, fmt.Sprintf("made by another build, %s; with this one, %s, it may mean another run", p.Build, ThisBuild()))
+		list = append(list, fmt.Sprintf("written by a different build (%s); this build (%s) may not reproduce the run", p.Build, ThisBuild()))
 	}
 	if err := s.Space.Beyond(p); err != nil {
-		list = append(list, fmt.Sprintf("beyond its budget, so that a failure need not be a bug: %v", err))
+		list = append(list, fmt.Sprintf("exceeds the scenario's fault tolerance, so a failure may not be a bug: %v", err))
 	}
 	return list
 }
@@ -45,10 +45,10 @@ func (s *Scenario) Check(p nemesis.Plan) error {
 	}
 	for i, e := range p.Faults {
 		if role := nemesis.Role(e.Fault); role != "" && role != nemesis.Emitter && !slices.Contains(s.roleNames(), role) {
-			return fmt.Errorf("faults[%d].fault.role: nobody is ever %q in %s; %s", i, role, s.Name, listChoices(s.roleNames(), strconv.Quote))
+			return fmt.Errorf("faults[%d].fault.role: no node ever has the role %q in %s; %s", i, role, s.Name, listChoices(s.roleNames(), strconv.Quote))
 		}
 		if fact := e.On.Fact; fact != "" && !slices.Contains(s.factNames(), fact) {
-			return fmt.Errorf("faults[%d].on.fact: no server of %s states %q; %s", i, s.Name, fact, listChoices(s.factNames(), strconv.Quote))
+			return fmt.Errorf("faults[%d].on.fact: no server of %s emits %q; %s", i, s.Name, fact, listChoices(s.factNames(), strconv.Quote))
 		}
 	}
 	if s.Fits != nil {
@@ -77,13 +77,13 @@ func (s *Scenario) factNames() []string {
 
 func listChoices[T any](list []T, text func(T) string) string {
 	if len(list) == 0 {
-		return "there are none"
+		return "the scenario declares none"
 	}
 	var names []string
 	for _, one := range list {
 		names = append(names, text(one))
 	}
-	return "there are " + strings.Join(names, ", ")
+	return "choose from " + strings.Join(names, ", ")
 }
 
 // ReadPlanFile reads a file that holds a plan, perhaps among other things.
@@ -110,7 +110,7 @@ func PlanFiles(dir string) ([]string, error) {
 		}
 	}
 	if len(files) == 0 {
-		return nil, fmt.Errorf("%s: there is no plan, which is a file *.json, in this folder", dir)
+		return nil, fmt.Errorf("%s: the directory contains no plans (*.json)", dir)
 	}
 	return files, nil
 }

@@ -31,7 +31,7 @@ func TestRegistry(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "raft/kv", s.Name)
 	_, err = r.Find("raft/")
-	require.EqualError(t, err, `unknown scenario "raft/": there are a, raft, raft/kv, raft/log, rafting/x`)
+	require.EqualError(t, err, `unknown scenario "raft/": choose from a, raft, raft/kv, raft/log, rafting/x`)
 
 	for _, c := range []struct{ ask, get []string }{
 		{nil, []string{"a", "raft", "raft/kv", "raft/log", "rafting/x"}},
@@ -46,13 +46,13 @@ func TestRegistry(t *testing.T) {
 		require.Equal(t, c.get, names(got), "%v", c.ask)
 	}
 	_, err = r.Match("a", "raf")
-	require.EqualError(t, err, `unknown scenario "raf": there are a, raft, raft/kv, raft/log, rafting/x`)
+	require.EqualError(t, err, `unknown scenario "raf": choose from a, raft, raft/kv, raft/log, rafting/x`)
 	_, err = harness.NewRegistry().Find("a")
-	require.EqualError(t, err, `unknown scenario "a": there are none`)
+	require.EqualError(t, err, `unknown scenario "a": choose from none`)
 }
 
 func TestRegistryRefuses(t *testing.T) {
-	require.PanicsWithValue(t, "harness: there are two of the name a", func() { harness.NewRegistry(named("a"), named("b"), named("a")) })
+	require.PanicsWithValue(t, "harness: duplicate scenario name a", func() { harness.NewRegistry(named("a"), named("b"), named("a")) })
 	long := named("a")
 	long.Tail = 2_000_000 * time.Hour
 	require.PanicsWithValue(t, "harness: a: Tail: 2000000h0m0s is not in the range [0s, 24h0m0s]", func() { harness.NewRegistry(long) })
@@ -119,10 +119,10 @@ func TestVariants(t *testing.T) {
 	require.Equal(t, "raft/deposed@5", list[0].Name)
 
 	for name, want := range map[string]string{
-		"raft/kv@":          `unknown variant "" of raft/kv: there are fixed, all, or a number of nodes`,
+		"raft/kv@":          `unknown variant "" of raft/kv: use fixed, all, or a number of nodes`,
 		"raft/kv@most":      `unknown variant "most" of raft/kv`,
 		"raft/kv@0":         "raft/kv@0: 0 is not in the range from 1 to 1048576",
-		"raft/kv@fixed@all": "the plans of raft/kv@fixed are no swarm",
+		"raft/kv@fixed@all": "raft/kv@fixed does not use swarm testing",
 		"raft/kw@5":         `unknown scenario "raft/kw"`,
 
 		"raft/kv@size=9":               `unknown variant "size=9" of raft/kv`,
@@ -130,14 +130,14 @@ func TestVariants(t *testing.T) {
 		"raft/kv@operations":           `unknown variant "operations" of raft/kv`,
 		"raft/kv@operations=":          `raft/kv@operations=: "" is not a number of operations, nor a factor such as 10x`,
 		"raft/kv@operations=many":      `"many" is not a number of operations, nor a factor such as 10x`,
-		"raft/kv@operations=0x":        `"0x" is no factor; write one such as 10x`,
-		"raft/kv@operations=1.5x":      `"1.5x" is no factor; write one such as 10x`,
+		"raft/kv@operations=0x":        `"0x" is not a valid factor; want one such as 10x`,
+		"raft/kv@operations=1.5x":      `"1.5x" is not a valid factor; want one such as 10x`,
 		"raft/kv@operations=-1":        "-1 is not in the range from 0 to 500000",
-		"raft/kv@operations=10000x":    "10000 times 150 is more than 500000, the most there can be",
+		"raft/kv@operations=10000x":    "10000 times 150 exceeds the maximum, 500000",
 		"raft/kv@clients=0":            "0 is not in the range from 1 to 1048576",
-		"raft/kv@duration=90":          `"90" is not a time such as 5m, nor a factor such as 10x`,
+		"raft/kv@duration=90":          `"90" is not a duration such as 5m, nor a factor such as 10x`,
 		"raft/kv@duration=25h":         "25h0m0s is not in the range from 1ms to 24h0m0s",
-		"raft/election@operations=10x": "raft/election@operations=10x: clients do nothing there",
+		"raft/election@operations=10x": "raft/election@operations=10x: the scenario has no client operations",
 	} {
 		_, err := r.Find(name)
 		require.ErrorContains(t, err, want)

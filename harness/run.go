@@ -335,7 +335,7 @@ func (r *Run) buildResult(stopped bool) Result {
 			res.Property = fmt.Sprintf("always %q", v.Property)
 		}
 		if v.Property == sim.PropertyStepBudget {
-			res.Detail += "; if that is no storm, raise the scenario's MaxSteps"
+			res.Detail += "; unless this is a livelock or a message storm, raise the scenario's MaxSteps"
 		}
 		if !r.over {
 			res.Step, res.At, res.Node = v.Step, v.At, v.Node

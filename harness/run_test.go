@@ -272,7 +272,7 @@ func TestStepBudget(t *testing.T) {
 	first := s.Run(toyPlan(s, 0), harness.Options{MaxSteps: 1000})
 	require.Equal(t, `always "step budget"`, first.Property)
 	require.Equal(t, uint64(1000), first.Step)
-	require.Regexp(t, `^1000 steps by 0\.000s; n\d took the last; if that is no storm, raise the scenario's MaxSteps$`, first.Detail)
+	require.Regexp(t, `^1000 steps by 0\.000s; the last one ran on n\d; unless this is a livelock or a message storm, raise the scenario's MaxSteps$`, first.Detail)
 	f, err := s.Confirm(&first)
 	require.NoError(t, err)
 	require.Nil(t, f.Divergence)
@@ -307,7 +307,7 @@ func TestCompareCopies(t *testing.T) {
 	}, nil)
 	d, err = s.CompareCopies(toyPlan(s, 0))
 	require.NoError(t, err)
-	require.Equal(t, "step 7 differs: 7 0.102s n2 deliver n1 [100]; and again: 7 0.102s n2 deliver n1 [1]", d.String())
+	require.Equal(t, "step 7 differs: 7 0.102s n2 deliver n1 [100]; in the second run: 7 0.102s n2 deliver n1 [1]", d.String())
 }
 
 // sharer changes a slice that it has sent.

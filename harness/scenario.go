@@ -151,7 +151,7 @@ func NewRegistry(list ...*Scenario) *Registry {
 			panic(fmt.Sprintf("harness: %s: Tail: %v is not in the range [0s, %v]", s.Name, s.Tail, nemesis.MaxDuration))
 		}
 		if i > 0 && r.list[i-1].Name == s.Name {
-			panic("harness: there are two of the name " + s.Name)
+			panic("harness: duplicate scenario name " + s.Name)
 		}
 	}
 	return r
@@ -183,7 +183,7 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 	for i, s := range r.list {
 		known[i] = s.Name
 	}
-	return nil, fmt.Errorf("unknown scenario %q: there are %s", base, cmp.Or(strings.Join(known, ", "), "none"))
+	return nil, fmt.Errorf("unknown scenario %q: choose from %s", base, cmp.Or(strings.Join(known, ", "), "none"))
 }
 
 // OpenFiles has names that end in .yaml or .yml, in any case, be those of files, which open makes scenarios of.

@@ -76,13 +76,13 @@ func (t *Tally) UnmarshalJSON(data []byte) error {
 		one := Finding{Signature: f.Signature, Expected: f.Expected, Runs: f.Runs}
 		verdict := slices.Index([]string{checkers.Unknown.String(), checkers.Valid.String(), checkers.Invalid.String()}, f.Verdict)
 		if verdict < 0 {
-			return fmt.Errorf("a finding has no verdict %q", f.Verdict)
+			return fmt.Errorf("a finding has the unknown verdict %q", f.Verdict)
 		}
 		one.Verdict = checkers.Verdict(verdict)
 		for _, text := range f.Seeds {
 			seed, err := strconv.ParseUint(text, 10, 64)
 			if err != nil || seed == 0 {
-				return fmt.Errorf("a finding has no seed %q", text)
+				return fmt.Errorf("a finding has the invalid seed %q", text)
 			}
 			one.Seeds = append(one.Seeds, seed)
 		}

@@ -29,18 +29,18 @@ var amounts = map[string]func(s *nemesis.Space, value string) error{
 	},
 	"clients": func(s *nemesis.Space, value string) error {
 		if len(s.OpKinds) == 0 {
-			return errors.New("clients do nothing there")
+			return errors.New("the scenario has no client operations")
 		}
 		return resizeRange(&s.Clients, value, "a number of clients", strconv.Atoi, 1, nemesis.MaxNodes)
 	},
 	"operations": func(s *nemesis.Space, value string) error {
 		if len(s.OpKinds) == 0 {
-			return errors.New("clients do nothing there")
+			return errors.New("the scenario has no client operations")
 		}
 		return resizeRange(&s.Ops, value, "a number of operations", strconv.Atoi, 0, maxOperations)
 	},
 	"duration": func(s *nemesis.Space, value string) error {
-		return resizeRange(&s.Duration, value, "a time such as 5m", time.ParseDuration, time.Millisecond, nemesis.MaxDuration)
+		return resizeRange(&s.Duration, value, "a duration such as 5m", time.ParseDuration, time.Millisecond, nemesis.MaxDuration)
 	},
 }
 
@@ -52,10 +52,10 @@ func resizeRange[T int | time.Duration](r *nemesis.Range[T], value, what string,
 	if digits, ok := strings.CutSuffix(value, "x"); ok {
 		factor, err := strconv.Atoi(digits)
 		if err != nil || factor < 1 {
-			return fmt.Errorf("%q is no factor; write one such as 10x", value)
+			return fmt.Errorf("%q is not a valid factor; want one such as 10x", value)
 		}
 		if r.Max > most/T(factor) {
-			return fmt.Errorf("%d times %v is more than %v, the most there can be", factor, r.Max, most)
+			return fmt.Errorf("%d times %v exceeds the maximum, %v", factor, r.Max, most)
 		}
 		r.Min, r.Max = r.Min*T(factor), r.Max*T(factor)
 		return nil
@@ -72,8 +72,8 @@ func resizeRange[T int | time.Duration](r *nemesis.Range[T], value, what string,
 }
 
 // variantHelp is what may follow a scenario's name, each behind an @: another mix of faults, or another size.
-const variantHelp = "there are fixed, all, or a number of nodes, as in raft/kv@fixed or raft/kv@5; and nodes=, clients=, operations= " +
-	"and duration=, with a value or a factor, as in raft/kv@operations=900@duration=10x"
+const variantHelp = "use fixed, all, or a number of nodes, as in raft/kv@fixed or raft/kv@5; or nodes=, clients=, operations= " +
+	"or duration=, with a value or a factor, as in raft/kv@operations=900@duration=10x"
 
 // applyVariant is a scenario with another mix or size. It has a name of its own, so that whatever repeats a run repeats this one.
 func (s *Scenario) applyVariant(name string) (*Scenario, error) {
@@ -93,7 +93,7 @@ func (s *Scenario) applyVariant(name string) (*Scenario, error) {
 	case mix == nil:
 		return nil, fmt.Errorf("unknown variant %q of %s: %s", name, s.Name, variantHelp)
 	case !s.Space.Swarm:
-		return nil, fmt.Errorf("the plans of %s are no swarm, so there is no other mix of it", s.Name)
+		return nil, fmt.Errorf("the scenario %s does not use swarm testing, so it has no other fault mix", s.Name)
 	default:
 		other.Space = mix(s.Space)
 	}

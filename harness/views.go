@@ -69,16 +69,16 @@ func FindView(views []View, name string) (*View, error) {
 	case 1:
 		return &views[found[0]], nil
 	case 0:
-		return nil, fmt.Errorf("there is no view %q; there are %s", name, strings.Join(names, ", "))
+		return nil, fmt.Errorf("unknown view %q; choose from %s", name, strings.Join(names, ", "))
 	default:
-		return nil, fmt.Errorf("there are %d views %q, one for each partition; write one, such as %s", len(found), name, views[found[0]].Name)
+		return nil, fmt.Errorf("ambiguous view: %d partitions have a view %q; name one, such as %s", len(found), name, views[found[0]].Name)
 	}
 }
 
 // WithViews runs a plan and returns its views. It is an error if the scenario has none.
 func (s *Scenario) WithViews(p nemesis.Plan, o Options) (Result, []View, error) {
 	if s.Views == nil {
-		return Result{}, nil, fmt.Errorf("%s has no views: no node of it derives a state from a log", s.Name)
+		return Result{}, nil, fmt.Errorf("%s has no views: none of its nodes derives state from a log", s.Name)
 	}
 	var views []View
 	o.over = func(r *Run) { views = s.Views(r) }
@@ -106,7 +106,7 @@ func (s *Scenario) ReplayViews(h *trace.Header, p nemesis.Plan, o Options) ([]Vi
 	case err != nil:
 		return nil, err
 	case !same(&res):
-		return nil, fmt.Errorf("this build does not repeat the run: it was recorded by %s with deep hash %016x after %d steps, and is %016x after %d by %s; record it anew",
+		return nil, fmt.Errorf("this build does not reproduce the run: %s recorded deep hash %016x after %d steps, but the replay has %016x after %d with %s; record it again",
 			buildName(h.Build), h.DeepHash, h.Steps, res.DeepHash, res.Steps, buildName(trace.ThisBuild()))
 	}
 	return views, nil

@@ -155,13 +155,13 @@ func (w *Watch) describeHang(patience time.Duration) string {
 	case building:
 		return fmt.Sprintf("has added no node for %s: Build hangs, with %d nodes so far", patience, w.world.Nodes())
 	case judging:
-		return fmt.Sprintf("has been judged for %s: Judge hangs, after all %d steps", patience, step)
+		return fmt.Sprintf("has been in its final checks for %s: Judge hangs, after all %d steps", patience, step)
 	case checking:
-		return fmt.Sprintf("has had its history checked for %s: Linear's model hangs, or needs too long, after all %d steps", patience, step)
+		return fmt.Sprintf("has had its history checked for %s: Linear's model hangs or is too slow, after all %d steps", patience, step)
 	}
 	who := "the world"
 	if node != sim.Nobody {
 		who = node.String()
 	}
-	return fmt.Sprintf("has made no step for %s: %s runs in step %d, at %s", patience, who, step, at)
+	return fmt.Sprintf("has completed no step for %s: %s is running in step %d, at %s", patience, who, step, at)
 }

@@ -34,7 +34,7 @@ func TestWatchdogFindsAHandlerThatHangs(t *testing.T) {
 		report := <-reports
 		require.GreaterOrEqual(t, time.Since(start), harness.StuckAfter)
 		require.Less(t, time.Since(start), harness.StuckAfter*5/4)
-		require.Regexp(t, `^stuck: toy/hangs seed=77 has made no step for 10s: n2 runs in step \d+, at 1\.100s\n`, report)
+		require.Regexp(t, `^stuck: toy/hangs seed=77 has completed no step for 10s: n2 is running in step \d+, at 1\.100s\n`, report)
 		require.Contains(t, report, "harness_test.waitFor(")
 		time.Sleep(time.Hour)
 		require.Empty(t, reports, "it says so once")
@@ -74,9 +74,9 @@ func TestWatchdogTellsWhatHangs(t *testing.T) {
 					wait()
 				}
 			}},
-		{"Judge", `^stuck: toy/hangs seed=1 has been judged for 10s: Judge hangs, after all \d+ steps\n`,
+		{"Judge", `^stuck: toy/hangs seed=1 has been in its final checks for 10s: Judge hangs, after all \d+ steps\n`,
 			func(s *harness.Scenario, wait func()) { s.Judge = func(*harness.Run) { wait() } }},
-		{"Linear", `^stuck: toy/hangs seed=1 has had its history checked for 10s: Linear's model hangs, or needs too long, after all \d+ steps\n`,
+		{"Linear", `^stuck: toy/hangs seed=1 has had its history checked for 10s: Linear's model hangs or is too slow, after all \d+ steps\n`,
 			func(s *harness.Scenario, wait func()) {
 				s.Linear = func() checkers.Model {
 					wait()
@@ -132,7 +132,7 @@ func TestWatchdogHasPatienceWithLargeRuns(t *testing.T) {
 		s.RunSeed(1, harness.Options{Watchdog: dog})
 		synctest.Wait() // for the race detector
 		require.Len(t, reports, 1)
-		require.Contains(t, reports[0], "has been judged for 30s: Judge hangs")
+		require.Contains(t, reports[0], "has been in its final checks for 30s: Judge hangs")
 	})
 }
 
@@ -168,6 +168,6 @@ func TestWatchdogMindsRunsOnly(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		synctest.Wait() // for the race detector: what the watchdog did is done
 		require.Len(t, reports, 1)
-		require.Contains(t, reports[0], "stuck: toy/stuck seed=7 has made no step for 1s: the world runs in step 0, at 0.000s\n")
+		require.Contains(t, reports[0], "stuck: toy/stuck seed=7 has completed no step for 1s: the world is running in step 0, at 0.000s\n")
 	})
 }

@@ -117,7 +117,7 @@ func TestModels(t *testing.T) {
 		{"one order", "long-fork", Options{}, []string{"invoke 0 write [[:w 0 1]]", "ok 0 write [[:w 0 1]]", "invoke 0 read [[:r 0 nil] [:r 1 nil]]", "ok 0 read [[:r 0 1] [:r 1 nil]]", "invoke 0 read [[:r 1 nil] [:r 0 nil]]", "ok 0 read [[:r 1 nil] [:r 0 1]]"}, "valid", ""},
 
 		{"elements that are texts", "list-append", Options{Level: checkers.Serializable}, []string{`invoke 0 txn [[:append x "a"] [:append x "7"]]`, `ok 0 txn [[:append x "a"] [:append x "7"]]`, "invoke 1 txn [[:r x]]", `ok 1 txn [[:r x ["a" "7"]]]`}, "valid", ""},
-		{"texts out of order", "list-append", Options{}, []string{`invoke 0 txn [[:append x "a"]]`, `ok 0 txn [[:append x "a"]]`, "invoke 1 txn [[:r x nil]]", `ok 1 txn [[:r x ["b" "a"]]]`}, "garbage read", `read "b" in x, which nobody appended`},
+		{"texts out of order", "list-append", Options{}, []string{`invoke 0 txn [[:append x "a"]]`, `ok 0 txn [[:append x "a"]]`, "invoke 1 txn [[:r x nil]]", `ok 1 txn [[:r x ["b" "a"]]]`}, "garbage read", `read "b" in x, which was never appended`},
 
 		{"a lock without a token", "lock", Options{}, []string{"invoke 0 acquire nil", "ok 0 acquire true", "invoke 0 release nil", "ok 0 release true"}, "valid", ""},
 		{"a lock that was not free", "lock", Options{}, []string{"invoke 0 acquire nil", "ok 0 acquire true", "invoke 1 acquire nil", "ok 1 acquire false", "invoke 0 release nil", "ok 0 release true"}, "valid", ""},

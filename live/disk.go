@@ -76,7 +76,7 @@ func (d *disk) syncExistingFiles() error {
 	for _, e := range entries {
 		name, err := url.PathUnescape(e.Name())
 		if err != nil || escapeName(name) != e.Name() || !e.Type().IsRegular() {
-			return fmt.Errorf("%s is not a file of a node", filepath.Join(d.path, e.Name()))
+			return fmt.Errorf("%s is not a node's data file", filepath.Join(d.path, e.Name()))
 		}
 		f := &file{name: name}
 		if err := d.openFile(f); err != nil {
@@ -437,7 +437,7 @@ func (h handle) Sync() error {
 type noDisk struct{ id sim.NodeID }
 
 func (n noDisk) Boot(sim.DiskPort) sim.Disk {
-	panic(n.id.String() + " uses a disk, and Config.Folder is empty: name a folder for its files")
+	panic(n.id.String() + " uses a disk, but Config.Folder is empty: set it to a directory for the node's files")
 }
 
 func (noDisk) Synced(uint64, error) {}

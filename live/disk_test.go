@@ -204,7 +204,7 @@ func TestFoldersThatAreNoDisk(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(folder, "photos"), 0o777))
 	_, err = openDisk(folder, (*os.File).Sync)
-	assert.ErrorContains(t, err, "photos is not a file of a node")
+	assert.ErrorContains(t, err, "photos is not a node's data file")
 
 	file := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o666))

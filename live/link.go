@@ -88,7 +88,7 @@ func (t *TCP) serveConn(ctx context.Context, conn net.Conn, l *link) {
 	reader.Go(func() {
 		defer end()
 		if err := t.readPackets(w, l); w.reading == nil {
-			t.Logf("live: what comes from %s makes no sense: %v", conn.RemoteAddr(), err)
+			t.Logf("live: cannot decode data from %s: %v", conn.RemoteAddr(), err)
 		}
 	})
 	if err := t.writePackets(ctx, w, l); err != nil && w.writing == nil {
@@ -129,7 +129,7 @@ func (t *TCP) readPackets(w *wire, l *link) error {
 		return err
 	}
 	if string(hello) != greeting {
-		return fmt.Errorf("it begins with %q, and not with %q", hello, greeting)
+		return fmt.Errorf("the stream begins with %q, want %q", hello, greeting)
 	}
 	_ = w.SetReadDeadline(time.Time{})
 	decoder, known := t.Decoder(in), make(map[sim.NodeID]bool)
@@ -149,7 +149,7 @@ func (t *TCP) readPackets(w *wire, l *link) error {
 // registerPeer looks at the first packet of a node that comes over a connection.
 func (t *TCP) registerPeer(p *Packet, w *wire, l *link) {
 	if !slices.Contains(t.nodes, p.To) {
-		t.Logf("live: %s at %s asks for %s, and here is %v: nodes should have the same addresses everywhere", p.From, w.RemoteAddr(), p.To, t.nodes)
+		t.Logf("live: %s at %s addresses %s, but this process runs %v: every process must use the same node addresses", p.From, w.RemoteAddr(), p.To, t.nodes)
 	}
 	if t.Addresses[p.From] == "" { // it can be answered over this connection alone
 		t.lock.Lock()

@@ -94,9 +94,9 @@ func (p *process) boot() error {
 	case p.Nodes[0] < 1 || p.Nodes[len(p.Nodes)-1] > highest:
 		return fmt.Errorf("live: Config.Nodes has %v to %v; ids are from n1 to n%d", p.Nodes[0], p.Nodes[len(p.Nodes)-1], highest)
 	case len(slices.Compact(slices.Clone(p.Nodes))) < len(p.Nodes):
-		return fmt.Errorf("live: Config.Nodes has a node twice: %v", p.Nodes)
+		return fmt.Errorf("live: Config.Nodes has a duplicate: %v", p.Nodes)
 	case p.New == nil:
-		return errors.New("live: Config.New is nil: it makes the nodes")
+		return errors.New("live: Config.New is nil: set it to a function that creates a node")
 	}
 	p.inbox.open(p.Nodes)
 	storage := make(map[sim.NodeID]sim.Storage)

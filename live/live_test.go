@@ -128,7 +128,7 @@ func TestStrangersDoNoHarm(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 	defer stranger.Close()
 	fmt.Fprint(stranger, "GET / HTTP/1.1\r\n\r\n")
-	assert.Contains(t, <-logged, `makes no sense: it begins with "GET / HTTP/1.1\r", and not with "seedbed live 1\n"`)
+	assert.Contains(t, <-logged, `: the stream begins with "GET / HTTP/1.1\r", want "seedbed live 1\n"`)
 
 	assert.Equal(t, Ping{2}, <-ask(t, addresses))
 	assert.Empty(t, ended)
@@ -142,7 +142,7 @@ func TestWrongAddressesAreTold(t *testing.T) {
 		Logf:      func(format string, args ...any) { logged <- fmt.Sprintf(format, args...) },
 	}})
 	ask(t, map[sim.NodeID]string{1: address})
-	assert.Contains(t, <-logged, "asks for n1, and here is [n2]")
+	assert.Contains(t, <-logged, "addresses n1, but this process runs [n2]")
 }
 
 // onStart is a node that does something when it boots.
@@ -166,10 +166,10 @@ func TestWhatCannotRunSaysWhy(t *testing.T) {
 		"Config.Nodes is empty":                      {New: echoes},
 		"Config.New is nil":                          {Nodes: one},
 		"Config.Nodes has n0 to n1":                  {Nodes: []sim.NodeID{1, 0}, New: echoes},
-		"Config.Nodes has a node twice":              {Nodes: []sim.NodeID{1, 2, 1}, New: echoes},
+		"Config.Nodes has a duplicate":               {Nodes: []sim.NodeID{1, 2, 1}, New: echoes},
 		"address already in use":                     {Nodes: one, New: echoes, Transport: &live.TCP{Addresses: map[sim.NodeID]string{1: taken.Addr().String()}}},
 		"missing port in address":                    {Nodes: one, New: echoes, Transport: &live.TCP{Addresses: map[sim.NodeID]string{1: "localhost"}}},
-		"n1 uses a disk, and Config.Folder is empty": {Nodes: one, New: doing(func(env sim.Env) { env.Disk() })},
+		"n1 uses a disk, but Config.Folder is empty": {Nodes: one, New: doing(func(env sim.Env) { env.Disk() })},
 		"n1 panicked: I am confused":                 {Nodes: one, New: doing(func(sim.Env) { panic("I am confused") })},
 		"n1 sends a live_test.unknown that cannot be encoded: gob: type not registered": {
 			Nodes: one, New: doing(func(env sim.Env) { env.Send(2, unknown{1}) }),

@@ -154,7 +154,7 @@ func (t *TCP) dialPeer(ctx context.Context, address string, l *link) {
 			continue
 		}
 		if ctx.Err() == nil && !told && time.Since(seen) > outage {
-			t.Logf("live: %v; trying again", err)
+			t.Logf("live: %v; retrying", err)
 			told = true
 		}
 		l.take()

@@ -24,6 +24,7 @@ type Moot struct {
 	Why string
 }
 
+// String is part of the trace format, as is that of Moot: trace.ParseFault reads both.
 func (h Healed) String() string { return "Healed " + h.Fault.String() }
 
 func (m Moot) String() string { return m.Of.String() + " is moot: " + m.Why }
@@ -124,7 +125,7 @@ func (on *Scene) strike(f Fault, id sim.NodeID, until time.Duration) (heal func(
 	before := on.steps
 	heal = kindOf(f).Strike(f, on, id, until)
 	if on.steps == before {
-		panic(fmt.Sprintf("nemesis: %s has struck without a step: its Strike calls neither Struck nor Moot", f))
+		panic(fmt.Sprintf("nemesis: %s was injected without recording a step: its Strike calls neither Struck nor Moot", f))
 	}
 	return heal
 }

@@ -83,7 +83,7 @@ func (c *Codec) object(fields func()) {
 	fields()
 	for i, key := range c.in.keys {
 		if !c.in.seen[i] {
-			c.fail("there is no field %s", quote(key))
+			c.fail("unknown field %s", quote(key))
 		}
 	}
 }
@@ -124,7 +124,7 @@ func (c *Codec) Target(t *Target) {
 		c.Node(&t.Node)
 		return
 	}
-	several := func() { c.fail("what it strikes is one of node, role and all, not several") }
+	several := func() { c.fail("the target must be exactly one of node, role and all") }
 	c.maybe("node", false, several)
 	if t.All && t.Role != "" {
 		several()
@@ -165,7 +165,7 @@ func (c *Codec) Refuse(name, format string, args ...any) {
 func (c *Codec) role(role *string) {
 	c.maybe("role", *role != "", func() {
 		if c.text(role); *role == "" || *role == nextPrefix {
-			c.fail("a role without a name")
+			c.fail("the role name is empty")
 		}
 	})
 }
@@ -273,10 +273,10 @@ func (c *Codec) offset(d *time.Duration) {
 // node is a node of the plan's cluster.
 func (c *Codec) node(id *sim.NodeID) {
 	n := int64(*id)
-	if c.in != nil && c.expect('0', "a node's number, such as 1") {
+	if c.in != nil && c.expect('0', "a node number such as 1") {
 		var err error
 		if n, err = strconv.ParseInt(c.in.text, 10, 64); err != nil {
-			c.fail("%s is not a node's number", quote(c.in.text))
+			c.fail("%s is not a node number", quote(c.in.text))
 		}
 	}
 	if c.in != nil {
@@ -300,7 +300,7 @@ func (c *Codec) node(id *sim.NodeID) {
 func (c *Codec) nodes(ids *[]sim.NodeID, seen map[sim.NodeID]bool) {
 	list(c, ids, func(id *sim.NodeID) {
 		if c.node(id); seen[*id] {
-			c.fail("node %d is named twice", *id)
+			c.fail("node %d is listed twice", *id)
 		}
 		seen[*id] = true
 	})
@@ -461,9 +461,9 @@ func parse(data []byte) (*value, error) {
 		if _, err = d.Token(); err == io.EOF {
 			return v, nil
 		}
-		err = cmp.Or(err, errors.New("there is more after the end"))
+		err = cmp.Or(err, errors.New("unexpected data after the plan"))
 	} else if err == io.EOF || err == io.ErrUnexpectedEOF {
-		err = errors.New("it ends too early")
+		err = errors.New("unexpected end of input")
 	}
 	// The offset is behind the last token: what is wrong comes after white space.
 	read := data[:min(d.InputOffset(), int64(len(data)))]
@@ -474,7 +474,7 @@ func parse(data []byte) (*value, error) {
 // parseValue reads the next value.
 func parseValue(d *json.Decoder, depth int) (*value, error) {
 	if depth > maxNesting {
-		return nil, errors.New("nested deeper than any plan")
+		return nil, errors.New("nested too deeply for a plan")
 	}
 	token, err := d.Token()
 	if err != nil {
@@ -498,7 +498,7 @@ func parseValue(d *json.Decoder, depth int) (*value, error) {
 				}
 				name, ok := key.(string)
 				if !ok || keys[name] {
-					return nil, fmt.Errorf("field %s is there twice", quote(name))
+					return nil, fmt.Errorf("duplicate field %s", quote(name))
 				}
 				keys[name] = true
 				v.keys = append(v.keys, name)

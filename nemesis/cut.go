@@ -49,16 +49,16 @@ func (f *Partition) fields(c *Codec) {
 		seen := map[sim.NodeID]bool{}
 		list(c, &f.Groups, func(g *[]sim.NodeID) {
 			if c.nodes(g, seen); len(*g) == 0 {
-				c.fail("a group without nodes")
+				c.fail("the group is empty")
 			}
 		})
 		if len(f.Groups) < 2 {
-			c.fail("a partition has two groups or more")
+			c.fail("a partition needs at least two groups")
 		}
 	})
 	c.maybe("one_way", f.OneWay, func() {
 		if c.flag(&f.OneWay); f.OneWay && len(f.Groups) != 2 {
-			c.fail("a one-way partition has two groups")
+			c.fail("a one-way partition needs exactly two groups")
 		}
 	})
 }
@@ -163,7 +163,7 @@ func (f *Bridge) fields(c *Codec) {
 	}{{"left", &f.Left}, {"bridge", &f.Bridge}, {"right", &f.Right}} {
 		c.field(side.name, func() {
 			if c.nodes(side.ids, seen); len(*side.ids) == 0 {
-				c.fail("nobody is in it")
+				c.fail("must not be empty")
 			}
 		})
 	}
@@ -205,7 +205,7 @@ func (f Ring) String() string { return fmt.Sprintf("Ring{%s}", names(f.Nodes)) }
 func (f *Ring) fields(c *Codec) {
 	c.field("nodes", func() {
 		if c.nodes(&f.Nodes, map[sim.NodeID]bool{}); len(f.Nodes) < 3 {
-			c.fail("a ring has three nodes or more")
+			c.fail("a ring needs at least three nodes")
 		}
 	})
 }
@@ -280,13 +280,13 @@ func (f SwizzleClog) String() string {
 func (f *SwizzleClog) fields(c *Codec) {
 	c.field("nodes", func() {
 		if c.nodes(&f.Nodes, map[sim.NodeID]bool{}); len(f.Nodes) == 0 {
-			c.fail("nobody is clogged")
+			c.fail("needs at least one node to clog")
 		}
 	})
 	c.field("release", func() {
 		if c.nodes(&f.Release, map[sim.NodeID]bool{}); c.err == nil &&
 			!slices.Equal(slices.Sorted(slices.Values(f.Release)), slices.Sorted(slices.Values(f.Nodes))) {
-			c.fail("it has not the same nodes as nodes, %s", names(f.Nodes))
+			c.fail("must list the same nodes as the field nodes: %s", names(f.Nodes))
 		}
 	})
 }

@@ -104,10 +104,10 @@ func ExampleRegister() {
 	check(report.WriteStory(os.Stdout, story))
 	// Output:
 	// 10.000s–11.000s Deaf{n1 90%}
-	// 10.000s step 598      Deaf{n1 90%} is in force until 11.000s.
+	// 10.000s step 598      Deaf{n1 90%} is active until 11.000s.
 	//                       Meanwhile 10 messages from n2 to n1 are lost.
-	// 11.100s step 657      n1 says Greeted{After:1.1s}.
-	// 11.100s step 657      That violates always "the next greeting comes soon": n1 waited 1.1s.
+	// 11.100s step 657      n1 emits Greeted{After:1.1s}.
+	// 11.100s step 657      This violates always "the next greeting comes soon": n1 waited 1.1s.
 }
 
 func check(err error) {

@@ -36,7 +36,7 @@ func ReadAll(name string, r io.Reader) ([]byte, error) {
 
 func checkSize(name string, data []byte) error {
 	if len(data) > MaxBytes {
-		return fmt.Errorf("%s: longer than %d MiB, which is more than any plan", name, MaxBytes>>20)
+		return fmt.Errorf("%s: larger than %d MiB, the maximum size of a plan", name, MaxBytes>>20)
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (p *Plan) fields(c *Codec) {
 		format := Format
 		c.field("format", func() {
 			if integer(c, &format, 1, math.MaxInt); c.err == nil && format > Format {
-				c.fail("%d is newer than what this build reads, which is up to %d", format, Format)
+				c.fail("%d is too new: this build reads formats up to %d", format, Format)
 			}
 		})
 		c.maybe("build", p.Build != "", func() { c.text(&p.Build) })
@@ -109,7 +109,7 @@ func (p *Plan) fields(c *Codec) {
 			case p.Duration == 0:
 				c.fail("0s leaves no time for faults")
 			case p.Duration > MaxDuration:
-				c.fail("%v is longer than %v, the most that a plan may have", p.Duration, MaxDuration)
+				c.fail("%v is longer than %v, the maximum duration of a plan", p.Duration, MaxDuration)
 			}
 		})
 		c.field("link", func() { linkFields(c, &p.Link) })
@@ -123,7 +123,7 @@ func (p *Plan) fields(c *Codec) {
 		})
 		c.maybe("core", len(p.Core) > 0, func() {
 			if c.nodes(&p.Core, map[sim.NodeID]bool{}); len(p.Core) == 0 {
-				c.fail("nobody is in it; leave it out where all nodes are")
+				c.fail("must not be empty; omit it to include all nodes")
 			}
 			slices.Sort(p.Core)
 		})
@@ -175,7 +175,7 @@ func (e *Event) fields(c *Codec) {
 			c.object(func() {
 				c.field("fact", func() {
 					if c.text(&e.On.Fact); e.On.Fact == "" {
-						c.fail("a fact without a name")
+						c.fail("the fact name is empty")
 					}
 				})
 			})
@@ -194,24 +194,24 @@ func (e *Event) fields(c *Codec) {
 func (e *Event) checkTarget(c *Codec, whom Target) {
 	switch {
 	case whom.Role == Emitter && e.On.Fact == "":
-		c.fail("there is an emitter only with a fact to wait for, in on")
+		c.fail("the role emitter requires a triggering fact in the field on")
 	case strings.HasPrefix(whom.Role, nextPrefix) && e.On.Fact != "":
-		c.fail("it waits for the %s, and in on for a fact; it can wait for one of them only", whom.Role)
+		c.fail("the fault waits for both the %s and the fact in the field on; it can have only one trigger", whom.Role)
 	}
 }
 
 func (e *Event) checkUntil(c *Codec) {
 	switch k := kindOf(e.Fault); {
 	case k.instant() && e.Until != 0 && !e.waits():
-		c.fail("a %s is over at once", k.Name)
+		c.fail("a %s is instantaneous and has no end", k.Name)
 	case e.Until == 0 && !k.instant():
-		c.fail("missing; a %s has an end", k.Name)
+		c.fail("missing; a %s needs an end", k.Name)
 	case e.Until == 0:
 	case e.Until == Forever && k.instant():
-		c.fail("a %s waits to an end; leave it out for that of the plan", k.Name)
+		c.fail("a %s cannot wait forever; omit the field to wait until the plan ends", k.Name)
 	case e.Until == Forever:
 		if why := c.plan.passing(e.Fault); why != "" {
-			c.fail("%s cannot last for ever: %s", e.Fault, why)
+			c.fail("%s cannot last forever: %s", e.Fault, why)
 		}
 	case e.Until <= e.At:
 		c.fail("%v is not after at, %v", e.Until, e.At)
@@ -223,7 +223,7 @@ func (e *Event) checkUntil(c *Codec) {
 // passing says why a fault must be healed at last; empty if it need not.
 func (p *Plan) passing(f Fault) string {
 	if len(p.Core) == 0 {
-		return "the plan has no core that could do without"
+		return "the plan has no core of nodes that stay healthy"
 	}
 	if k := kindOf(f); k.Harms != nil {
 		return k.Harms(f, p.Core)
@@ -275,14 +275,14 @@ func (c *Codec) fault(f *Fault) {
 		case k != nil:
 			name = k.Name
 		case c.in == nil:
-			c.fail("%T is no fault of a registered kind", *f)
+			c.fail("%T is not a registered kind of fault", *f)
 		}
 		c.field("kind", func() {
 			if c.text(&name); k != nil && k.Name == name {
 				return
 			}
 			if k = kindNamed(name); k == nil {
-				c.fail("%s is not a kind of fault; there are %s; that of another module must be registered in this program",
+				c.fail("%s is not a kind of fault; choose from %s; a kind from another module must be registered in this program",
 					quote(name), strings.Join(FaultNames(), ", "))
 			}
 		})
@@ -299,6 +299,6 @@ func byTime[T any](c *Codec, items []T, at func(T) time.Duration) {
 	case c.in != nil:
 		slices.SortStableFunc(items, order)
 	case !slices.IsSortedFunc(items, order):
-		c.fail("not in order of time")
+		c.fail("not in chronological order")
 	}
 }

@@ -37,13 +37,13 @@ func register[F Fault](k Kind[F]) {
 	of := reflect.TypeFor[F]()
 	switch {
 	case !kindName.MatchString(k.Name):
-		refuse("a name is like clock_jump")
+		refuse("the name must be in snake case, such as clock_jump")
 	case of.Kind() != reflect.Struct:
-		refuse("%v is no struct", of)
+		refuse("%v is not a struct", of)
 	case k.Fields == nil || k.Draw == nil || k.Strike == nil:
 		refuse("it lacks Fields, Draw or Strike")
 	case (k.Crashes != nil || k.Pauses) && !of.Implements(reflect.TypeFor[aimed]()):
-		refuse("what crashes or pauses a node embeds a Target, which says whom")
+		refuse("a fault that crashes or pauses a node must embed a Target")
 	case !strings.HasPrefix(zero.String(), of.Name()+"{"):
 		refuse("it prints as %s, which does not begin with %s{", zero, of.Name())
 	}
@@ -55,7 +55,7 @@ func register[F Fault](k Kind[F]) {
 	}
 	for _, other := range kinds {
 		if other.Name == k.Name || other.text == of.Name() {
-			refuse("there is %q already, whose faults print as %s{…}", other.Name, other.text)
+			refuse("it conflicts with %q, whose faults print as %s{…}", other.Name, other.text)
 		}
 	}
 	kinds = append(kinds, added)
@@ -167,7 +167,7 @@ func kindNamed(name string) *kind {
 func registered(f Fault) *kind {
 	k := kindOf(f)
 	if k == nil {
-		panic(fmt.Sprintf("nemesis: %T is no fault of a registered kind", f))
+		panic(fmt.Sprintf("nemesis: %T is not a registered kind of fault", f))
 	}
 	return k
 }

@@ -43,7 +43,7 @@ func TestFaultsMadeOfOthers(t *testing.T) {
 	assert.EqualError(t, p.Check(), "plan: faults[1]: Crash{n2} contradicts the plan: n2 is down then, from 1s to 3s")
 
 	p.Core, p.Faults = []sim.NodeID{1, 3}, []Event{{At: 1 * s, Until: Forever, Fault: Fell{Target{Node: 2}}}, {At: 2 * s, Fault: Restart{Node: 2}}}
-	assert.EqualError(t, p.Check(), "plan: faults[1]: Restart{n2} contradicts the plan: by then n2 is out for ever")
+	assert.EqualError(t, p.Check(), "plan: faults[1]: Restart{n2} contradicts the plan: by then n2 is permanently down")
 	assert.True(t, Silences(p.Faults[0].Fault, p.Core))
 }
 
@@ -77,13 +77,13 @@ func TestRegisterRefuses(t *testing.T) {
 		register func()
 		why      string
 	}{
-		{with(func(k *Kind[other]) { k.Name = "" }), `nemesis: the kind of fault "": a name is like clock_jump`},
-		{with(func(k *Kind[other]) { k.Name = "Other" }), `nemesis: the kind of fault "Other": a name is like clock_jump`},
-		{with(func(k *Kind[other]) { k.Name = "crash" }), `nemesis: the kind of fault "crash": there is "crash" already, whose faults print as Crash{…}`},
+		{with(func(k *Kind[other]) { k.Name = "" }), `nemesis: the kind of fault "": the name must be in snake case, such as clock_jump`},
+		{with(func(k *Kind[other]) { k.Name = "Other" }), `nemesis: the kind of fault "Other": the name must be in snake case, such as clock_jump`},
+		{with(func(k *Kind[other]) { k.Name = "crash" }), `nemesis: the kind of fault "crash": it conflicts with "crash", whose faults print as Crash{…}`},
 		{with(func(k *Kind[other]) { k.Draw = nil }), `nemesis: the kind of fault "other": it lacks Fields, Draw or Strike`},
 		{with(func(k *Kind[other]) { k.Usual.Window = Range[time.Duration]{2, 1} }), `nemesis: the kind of fault "other": a window from 2ns to 1ns`},
-		{func() { Register(Kind[*Crash]{Name: "pointer"}) }, `nemesis: the kind of fault "pointer": *nemesis.Crash is no struct`},
-		{func() { Register(fell()) }, `nemesis: the kind of fault "fell": there is "fell" already, whose faults print as Fell{…}`},
+		{func() { Register(Kind[*Crash]{Name: "pointer"}) }, `nemesis: the kind of fault "pointer": *nemesis.Crash is not a struct`},
+		{func() { Register(fell()) }, `nemesis: the kind of fault "fell": it conflicts with "fell", whose faults print as Fell{…}`},
 		{func() {
 			Register(Kind[Target]{
 				Name: "mute", Fields: func(*Target, *Codec) {}, Draw: func(*Target, *Drawing, FaultKind) {},
@@ -95,12 +95,12 @@ func TestRegisterRefuses(t *testing.T) {
 				Name: "bare", Pauses: true, Fields: func(*bare, *Codec) {}, Draw: func(*bare, *Drawing, FaultKind) {},
 				Strike: func(bare, *Scene, sim.NodeID, time.Duration) func() { return nil },
 			})
-		}, `nemesis: the kind of fault "bare": what crashes or pauses a node embeds a Target, which says whom`},
+		}, `nemesis: the kind of fault "bare": a fault that crashes or pauses a node must embed a Target`},
 	} {
 		assert.PanicsWithValue(t, c.why, c.register)
 	}
 	require.Equal(t, before, kinds)
-	assert.PanicsWithValue(t, "nemesis: nemesis.bare is no fault of a registered kind", func() { KindName(bare{}) })
+	assert.PanicsWithValue(t, "nemesis: nemesis.bare is not a registered kind of fault", func() { KindName(bare{}) })
 }
 
 // A story in a program that does not know a kind tells of it as of most.

@@ -185,7 +185,7 @@ func (f *HeavyTail) fields(c *Codec) {
 	c.Share("ppm", &f.Rate)
 	c.field("by", func() {
 		if c.duration(&f.By); f.By < 2*leastLate {
-			c.fail("%v is not %v or more", f.By, 2*leastLate)
+			c.fail("%v is less than the minimum, %v", f.By, 2*leastLate)
 		}
 	})
 }
@@ -288,7 +288,7 @@ func (f *Flaky) fields(c *Codec) {
 	}{{"up", &f.Up}, {"down", &f.Down}} {
 		c.field(d.name, func() {
 			if c.duration(d.d); *d.d == 0 {
-				c.fail("0s is no time")
+				c.fail("must be greater than 0s")
 			}
 		})
 	}
@@ -311,7 +311,7 @@ func (f Flaky) strike(on *Scene, id sim.NodeID, _ time.Duration) (heal func()) {
 func endFields(c *Codec, nodes *[]sim.NodeID, role *string) {
 	c.maybe("nodes", len(*nodes) > 0, func() { c.nodes(nodes, map[sim.NodeID]bool{}) })
 	if c.role(role); *role != "" && len(*nodes) > 0 {
-		c.fail("the links that it strikes are those of nodes or of a role, not of both")
+		c.fail("select links either by nodes or by role, not both")
 	}
 }
 
@@ -323,7 +323,7 @@ func harmOfEnds(nodes []sim.NodeID, role string, core []sim.NodeID) (why string)
 	case role != "":
 		return Target{Role: role}.harms(core)
 	case len(nodes) == 0:
-		return "it strikes the core"
+		return "it affects the core"
 	case at >= 0:
 		return nodes[at].String() + " is in the core"
 	}

@@ -36,7 +36,7 @@ func TestLinkFaultsOfRoles(t *testing.T) {
 		assert.Equal(t, p, again)
 	}
 	both := Plan{Nodes: 3, Duration: 10 * s, Faults: []Event{{At: 1 * s, Until: 2 * s, Fault: Clog{Nodes: []sim.NodeID{1}, Role: "leader"}}}}
-	assert.EqualError(t, both.Check(), "plan: faults[0].fault: the links that it strikes are those of nodes or of a role, not of both")
+	assert.EqualError(t, both.Check(), "plan: faults[0].fault: select links either by nodes or by role, not both")
 }
 
 // A space says whether faults of links strike roles. If it does not, its plans are what they were before there was a choice.

@@ -50,7 +50,7 @@ func (f *Crash) fields(c *Codec) {
 	c.maybe("sync", f.Sync != 0, func() { choice(c, &f.Sync, syncPoints) })
 	c.maybe("effect", f.Effect != 0, func() {
 		if integer(c, &f.Effect, 1, maxEffect); f.Sync != 0 {
-			c.fail("it crashes at a sync already")
+			c.fail("cannot be combined with sync")
 		}
 	})
 }
@@ -183,7 +183,7 @@ func (f *RollingRestart) fields(c *Codec) {
 	})
 	c.field("down", func() {
 		if c.duration(&f.Down); f.Down == 0 {
-			c.fail("0s is no time to be down")
+			c.fail("the downtime must be greater than 0s")
 		}
 	})
 }

@@ -26,7 +26,7 @@ func (p *Plan) outages() *outages { return &outages{nodes: make([]outage, p.Node
 func (o *outages) findContradiction(e Event) (why string) {
 	for _, id := range needsUp(e.Fault) {
 		if o.nodes[id].out {
-			return fmt.Sprintf("by then %s is out for ever", id)
+			return fmt.Sprintf("by then %s is permanently down", id)
 		}
 	}
 	k := kindOf(e.Fault)

@@ -128,7 +128,7 @@ func TestPlanReadsBack(t *testing.T) {
 func TestPlanReadsInOrderOfTime(t *testing.T) {
 	p := small()
 	p.Faults[0], p.Faults[3] = p.Faults[3], p.Faults[0]
-	require.EqualError(t, p.Check(), "plan: faults: not in order of time")
+	require.EqualError(t, p.Check(), "plan: faults: not in chronological order")
 
 	data, err := os.ReadFile(filepath.Join("testdata", "small.json"))
 	require.NoError(t, err)
@@ -171,7 +171,7 @@ func TestReadPlanErrors(t *testing.T) {
 	data, err := os.ReadFile(filepath.Join("testdata", "small.json"))
 	require.NoError(t, err)
 	for _, c := range []struct{ old, new, want string }{
-		{`"format": 2,`, `"format": 3,`, `format: 3 is newer than what this build reads, which is up to 2`},
+		{`"format": 2,`, `"format": 3,`, `format: 3 is too new: this build reads formats up to 2`},
 		{`"format": 2,`, ``, `format: missing`},
 		{`"seed": "4711"`, `"seed": 4711`, `seed: want a string of digits such as "4711", got a number`},
 		{`"seed": "4711"`, `"seed": "-1"`, `seed: "-1" is not a seed; write a string of digits such as "4711"`},
@@ -181,7 +181,7 @@ func TestReadPlanErrors(t *testing.T) {
 		{`"nodes": 5`, `"nodes": null`, `nodes: want a number, got null`},
 		{`"nodes": 5`, `"nodes": 4`, `faults[4].fault.groups[0][0]: 5 is not a node of this 4-node cluster`},
 		{`"duration": "30s"`, `"duration": "0s"`, `duration: 0s leaves no time for faults`},
-		{`"duration": "30s"`, `"duration": "2000000h"`, `duration: 2000000h0m0s is longer than 24h0m0s, the most that a plan may have`},
+		{`"duration": "30s"`, `"duration": "2000000h"`, `duration: 2000000h0m0s is longer than 24h0m0s, the maximum duration of a plan`},
 		{`"duration": "30s"`, `"duration": "30"`, `duration: "30" is not a duration; write one such as "1.25s"`},
 		{`"duration": "30s"`, `"duration": 30`, `duration: want a duration such as "1.25s", got a number`},
 		{`"duration": "30s"`, `"duration": "20s"`, `faults[8].until: 30s is after the plan's end, 20s`},
@@ -192,80 +192,80 @@ func TestReadPlanErrors(t *testing.T) {
 		{`"disk": {`, `"client_link": {"latency": "uniform", "min": "2ms", "max": "1ms"}, "disk": {`,
 			`client_link: invalid link model: latency from 2ms to 1ms`},
 		{`"disk": {`, `"client_link": {}, "disk": {`, `client_link.latency: missing`},
-		{`"loss_ppm"`, `"lost"`, `link: there is no field "lost"`},
+		{`"loss_ppm"`, `"lost"`, `link: unknown field "lost"`},
 		{`"prefix"`, `"most"`, `disk.crash[0]: "most" is not one of keep-all, lose-all, prefix, subset, pages, sectors`},
 		{`"faults": [`, `"faults": {}, "later": [`, `faults: want a list, got an object`},
-		{`"faults": [`, `"core": [], "faults": [`, `core: nobody is in it; leave it out where all nodes are`},
+		{`"faults": [`, `"core": [], "faults": [`, `core: must not be empty; omit it to include all nodes`},
 		{`"faults": [`, `"core": [1, 9], "faults": [`, `core[1]: 9 is not a node of this 5-node cluster`},
-		{`"faults": [`, `"core": [1, 1], "faults": [`, `core[1]: node 1 is named twice`},
+		{`"faults": [`, `"core": [1, 1], "faults": [`, `core[1]: node 1 is listed twice`},
 		{`"faults": [`, `"buggify": {"sites_ppm": 1}, "faults": [`, `buggify.visits_ppm: missing`},
 		{crash, crashes(`"until": "forever"`, `"node": 2`),
-			`faults[0].until: Crash{n2} cannot last for ever: the plan has no core that could do without`},
+			`faults[0].until: Crash{n2} cannot last forever: the plan has no core of nodes that stay healthy`},
 		{`"faults": [` + "\n    " + crash, `"core": [2], "faults": [` + crashes(`"until": "forever"`, `"node": 2`),
-			`faults[0].until: Crash{n2} cannot last for ever: n2 is in the core`},
+			`faults[0].until: Crash{n2} cannot last forever: n2 is in the core`},
 		{`"faults": [` + "\n    " + crash, `"core": [1], "faults": [` + crashes(`"until": "forever"`, `"role": "leader"`),
-			`faults[0].until: Crash{leader} cannot last for ever: the role may be that of a node in the core`},
+			`faults[0].until: Crash{leader} cannot last forever: a node in the core may have the role`},
 		{`"faults": [` + "\n    " + crash, `"core": [1], "faults": [` + crashes(`"until": "forever"`, `"node": 2`),
-			`faults[1]: Restart{n2} contradicts the plan: by then n2 is out for ever`},
+			`faults[1]: Restart{n2} contradicts the plan: by then n2 is permanently down`},
 		{crash, crashes(`"until": "2s"`, `"role": "emitter"`),
-			`faults[0].fault: there is an emitter only with a fact to wait for, in on`},
+			`faults[0].fault: the role emitter requires a triggering fact in the field on`},
 		{crash, crashes(`"until": "2s", "on": {"fact": "F"}`, `"role": "next leader"`),
-			`faults[0].fault: it waits for the next leader, and in on for a fact; it can wait for one of them only`},
-		{crash, crashes(`"until": "2s", "on": {"fact": ""}`, `"node": 2`), `faults[0].on.fact: a fact without a name`},
+			`faults[0].fault: the fault waits for both the next leader and the fact in the field on; it can have only one trigger`},
+		{crash, crashes(`"until": "2s", "on": {"fact": ""}`, `"node": 2`), `faults[0].on.fact: the fact name is empty`},
 		{crash, crashes(`"until": "2s"`, `"node": 2, "effect": 0`), `faults[0].fault.effect: 0 is not in the range [1, 1000000]`},
 		{`{"at": "1.5s", "fault": {"kind": "restart"`, `{"at": "1.5s", "until": "1s", "on": {"fact": "F"}, "fault": {"kind": "restart"`,
 			`faults[1].until: 1s is not after at, 1.5s`},
 		{`{"at": "1.5s", "fault": {"kind": "restart"`, `{"at": "1.5s", "until": "forever", "on": {"fact": "F"}, "fault": {"kind": "restart"`,
-			`faults[1].until: a restart waits to an end; leave it out for that of the plan`},
+			`faults[1].until: a restart cannot wait forever; omit the field to wait until the plan ends`},
 		{`"faults": [`, `"faults": [` + crashes(`"until": "3s"`, `"node": 4`) + `, {"at": "2s", "until": "4s", "fault": {"kind": "crash", "node": 4}},`,
 			`faults[1]: Crash{n4} contradicts the plan: n4 is down then, from 1s to 3s`},
 		{`"faults": [` + "\n    " + crash, `"core": [1], "faults": [` + `{"at": "1s", "until": "forever", "fault": {"kind": "pause", "node": 2}}`,
-			`faults[1]: Restart{n2} contradicts the plan: by then n2 is out for ever`},
+			`faults[1]: Restart{n2} contradicts the plan: by then n2 is permanently down`},
 		{`"faults": [` + "\n    " + crash, `"core": [1], "faults": [` + crashes(`"until": "forever"`, `"node": 5`) +
 			`, {"at": "1.2s", "until": "3s", "fault": {"kind": "rolling_restart", "nodes": [1, 5], "down": "1s"}}`,
-			`faults[1]: RollingRestart{n1,n5, 1s each} contradicts the plan: by then n5 is out for ever`},
-		{crash, crashes(`"until": "2s"`, `"role": "leader", "node": 2`), `faults[0].fault.node: what it strikes is one of node, role and all, not several`},
-		{crash, crashes(`"until": "2s"`, `"role": "leader", "all": true`), `faults[0].fault: what it strikes is one of node, role and all, not several`},
-		{crash, crashes(`"until": "2s"`, `"role": "next "`), `faults[0].fault.role: a role without a name`},
+			`faults[1]: RollingRestart{n1,n5, 1s each} contradicts the plan: by then n5 is permanently down`},
+		{crash, crashes(`"until": "2s"`, `"role": "leader", "node": 2`), `faults[0].fault.node: the target must be exactly one of node, role and all`},
+		{crash, crashes(`"until": "2s"`, `"role": "leader", "all": true`), `faults[0].fault: the target must be exactly one of node, role and all`},
+		{crash, crashes(`"until": "2s"`, `"role": "next "`), `faults[0].fault.role: the role name is empty`},
 		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "swizzle_clog", "nodes": [1, 2], "release": [1, 3]}}`,
-			`faults[0].fault.release: it has not the same nodes as nodes, n1,n2`},
+			`faults[0].fault.release: must list the same nodes as the field nodes: n1,n2`},
 		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "bridge", "left": [1], "bridge": [1], "right": [3]}}`,
-			`faults[0].fault.bridge[0]: node 1 is named twice`},
-		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "ring", "nodes": [1, 2]}}`, `faults[0].fault.nodes: a ring has three nodes or more`},
-		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "heavy_tail", "ppm": 1, "by": "1ms"}}`, `faults[0].fault.by: 1ms is not 2ms or more`},
-		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "flaky", "up": "1s", "down": "0s"}}`, `faults[0].fault.down: 0s is no time`},
+			`faults[0].fault.bridge[0]: node 1 is listed twice`},
+		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "ring", "nodes": [1, 2]}}`, `faults[0].fault.nodes: a ring needs at least three nodes`},
+		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "heavy_tail", "ppm": 1, "by": "1ms"}}`, `faults[0].fault.by: 1ms is less than the minimum, 2ms`},
+		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "flaky", "up": "1s", "down": "0s"}}`, `faults[0].fault.down: must be greater than 0s`},
 		{crash, `{"at": "1s", "until": "2s", "fault": {"kind": "rolling_restart", "nodes": [], "down": "1s"}}`, `faults[0].fault.nodes: nobody restarts`},
 		{`{"at": "1s",`, `{"at": "-1s",`, `faults[0].at: -1s is negative`},
 		{`{"at": "1s",`, `{"at": "31s",`, `faults[0].at: 31s is not before the plan's end, 30s`},
 		{`"until": "2s"`, `"until": "1s"`, `faults[0].until: 1s is not after at, 1s`},
 		{`"until": "2s"`, `"until": "900ms"`, `faults[0].until: 900ms is not after at, 1s`},
-		{`"until": "2s", `, ``, `faults[0].until: missing; a crash has an end`},
-		{`"at": "1.5s"`, `"at": "1.5s", "until": "2s"`, `faults[1].until: a restart is over at once`},
-		{`"kind": "pause"`, `"kind": "meteor"`, `faults[2].fault.kind: "meteor" is not a kind of fault; there are ` +
-			strings.Join(FaultNames(), ", ") + "; that of another module must be registered in this program"},
+		{`"until": "2s", `, ``, `faults[0].until: missing; a crash needs an end`},
+		{`"at": "1.5s"`, `"at": "1.5s", "until": "2s"`, `faults[1].until: a restart is instantaneous and has no end`},
+		{`"kind": "pause"`, `"kind": "meteor"`, `faults[2].fault.kind: "meteor" is not a kind of fault; choose from ` +
+			strings.Join(FaultNames(), ", ") + "; a kind from another module must be registered in this program"},
 		{`"kind": "pause", `, ``, `faults[2].fault.kind: missing`},
 		{`"kind": "pause", "node": 1`, `"kind": "pause", "node": 7`, `faults[2].fault.node: 7 is not a node of this 5-node cluster`},
 		{`"kind": "pause", "node": 1`, `"kind": "pause", "node": 0`, `faults[2].fault.node: 0 is not a node of this 5-node cluster`},
-		{`"kind": "pause", "node": 1`, `"kind": "pause", "node": "n1"`, `faults[2].fault.node: want a node's number, such as 1, got a string`},
+		{`"kind": "pause", "node": 1`, `"kind": "pause", "node": "n1"`, `faults[2].fault.node: want a node number such as 1, got a string`},
 		{`"kind": "pause", "node": 1`, `"kind": "pause"`, `faults[2].fault.node: missing`},
-		{`"kind": "pause", "node": 1`, `"kind": "pause", "node": 1, "why": ""`, `faults[2].fault: there is no field "why"`},
+		{`"kind": "pause", "node": 1`, `"kind": "pause", "node": 1, "why": ""`, `faults[2].fault: unknown field "why"`},
 		{`"inside"`, `"during"`, `faults[0].fault.sync: "during" is not one of before, inside, after`},
-		{`[[1], [2, 3]]`, `[[1], [2, 1]]`, `faults[3].fault.groups[1][1]: node 1 is named twice`},
-		{`[[1], [2, 3]]`, `[[1], []]`, `faults[3].fault.groups[1]: a group without nodes`},
-		{`[[1], [2, 3]]`, `[[1]]`, `faults[3].fault.groups: a partition has two groups or more`},
-		{`[[5, 4], [1]]`, `[[5], [4], [1]]`, `faults[4].fault.one_way: a one-way partition has two groups`},
+		{`[[1], [2, 3]]`, `[[1], [2, 1]]`, `faults[3].fault.groups[1][1]: node 1 is listed twice`},
+		{`[[1], [2, 3]]`, `[[1], []]`, `faults[3].fault.groups[1]: the group is empty`},
+		{`[[1], [2, 3]]`, `[[1]]`, `faults[3].fault.groups: a partition needs at least two groups`},
+		{`[[5, 4], [1]]`, `[[5], [4], [1]]`, `faults[4].fault.one_way: a one-way partition needs exactly two groups`},
 		{`"one_way": true`, `"one_way": 1`, `faults[4].fault.one_way: want true or false, got a number`},
 		{`"ppm": 200`, `"ppm": -1000000`, `faults[7].fault.ppm: -1000000 is not in the range [-999999, 1000000]`},
 		{`"client": 1`, `"client": 3`, `ops[0].client: 3 is not one of the plan's 2 clients`},
 		{`"client": 1`, `"client": 0`, `ops[0].client: 0 is not in the range [1, 1048576]`},
 		{`"at": "29s"`, `"at": "30s"`, `ops[2].at: 30s is not before the plan's end, 30s`},
 		{`"kind": "scan"`, `"kind": null`, `ops[2].kind: want a string, got null`},
-		{`"kind": "scan"`, `"kind": "scan", "kind": ""`, `line 25: field "kind" is there twice`},
+		{`"kind": "scan"`, `"kind": "scan", "kind": ""`, `line 25: duplicate field "kind"`},
 		{`"kind": "scan"`, `kind: "scan"`, `line 25: invalid character 'k' looking for beginning of object key string`},
 		{`"scan"}`, `"scan"},`, `line 26: invalid character ']' looking for beginning of value`},
-		{`"ops": [`, `"ops": [[[[[[[[[[[[[[[[[`, `line 22: nested deeper than any plan`},
-		{"]\n}", "]", `line 27: it ends too early`},
-		{"]\n}", "]\n}\n{}", `line 28: there is more after the end`},
+		{`"ops": [`, `"ops": [[[[[[[[[[[[[[[[[`, `line 22: nested too deeply for a plan`},
+		{"]\n}", "]", `line 27: unexpected end of input`},
+		{"]\n}", "]\n}\n{}", `line 28: unexpected data after the plan`},
 		{`"scan"`, "\"\xff\"", `not UTF-8 text`},
 	} {
 		edited := strings.Replace(string(data), c.old, c.new, 1)
@@ -328,9 +328,9 @@ func TestCrashesOfOneNodeContradict(t *testing.T) {
 func TestCheckRefusesWhatJSONCannotSay(t *testing.T) {
 	p := small()
 	p.Faults[0].Fault = nil
-	assert.EqualError(t, p.Check(), "plan: faults[0].fault: <nil> is no fault of a registered kind")
+	assert.EqualError(t, p.Check(), "plan: faults[0].fault: <nil> is not a registered kind of fault")
 	p.Faults[0].Fault = &Crash{Target: Target{Node: 1}}
-	assert.EqualError(t, p.Check(), "plan: faults[0].fault: *nemesis.Crash is no fault of a registered kind")
+	assert.EqualError(t, p.Check(), "plan: faults[0].fault: *nemesis.Crash is not a registered kind of fault")
 	p = small()
 	p.Faults[0].Fault = Crash{Target: Target{Node: 1}, Sync: 9}
 	assert.EqualError(t, p.Check(), `plan: faults[0].fault.sync: "" is not one of before, inside, after`)
@@ -359,25 +359,25 @@ func TestListsOfNodesHaveNoRepeats(t *testing.T) {
 	} {
 		p := Plan{Nodes: 5, Duration: 9 * s, Faults: []Event{{At: 1 * s, Until: 2 * s, Fault: f}}}
 		require.ErrorContains(t, p.Check(), "plan: faults[0].fault."+strings.TrimSpace(want)+": node ")
-		require.ErrorContains(t, p.Check(), " is named twice")
+		require.ErrorContains(t, p.Check(), " is listed twice")
 	}
 	for _, f := range []Fault{Clog{Nodes: a}, Backlog{Nodes: a}, Lossy{Nodes: a}, Duplicating{Nodes: a}, Reordering{Nodes: a}, HeavyTail{Nodes: a, By: s}, Slow{Nodes: a}, Flaky{Nodes: a, Up: 1, Down: 1}} {
 		p := Plan{Nodes: 5, Duration: 9 * s, Faults: []Event{{At: 1 * s, Until: 2 * s, Fault: f}}}
-		require.EqualError(t, p.Check(), "plan: faults[0].fault.nodes[2]: node 1 is named twice", f)
+		require.EqualError(t, p.Check(), "plan: faults[0].fault.nodes[2]: node 1 is listed twice", f)
 	}
 }
 
 // A file without an end is not read to it.
 func TestReadAll(t *testing.T) {
 	_, err := ReadAll("/dev/zero", endless{})
-	require.EqualError(t, err, "/dev/zero: longer than 64 MiB, which is more than any plan")
+	require.EqualError(t, err, "/dev/zero: larger than 64 MiB, the maximum size of a plan")
 	_, err = ReadAll("p", iotest.ErrReader(errors.New("no more")))
 	require.EqualError(t, err, "no more")
 	data, err := ReadAll("p", strings.NewReader("{}"))
 	require.NoError(t, err)
 	require.Equal(t, "{}", string(data))
 	_, err = ReadPlan("p", make([]byte, MaxBytes+1))
-	require.EqualError(t, err, "p: longer than 64 MiB, which is more than any plan")
+	require.EqualError(t, err, "p: larger than 64 MiB, the maximum size of a plan")
 }
 
 type endless struct{}

@@ -65,9 +65,9 @@ func inOrder(core []sim.NodeID) []sim.NodeID {
 func (t Target) harms(core []sim.NodeID) (why string) {
 	switch {
 	case t.All:
-		return "it strikes the core"
+		return "it affects the core"
 	case t.Role != "":
-		return "the role may be that of a node in the core"
+		return "a node in the core may have the role"
 	case among(core, t.Node):
 		return t.Node.String() + " is in the core"
 	}

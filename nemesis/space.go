@@ -152,7 +152,7 @@ func DefaultSpace(scenario string) Space {
 func (s Space) Beyond(p Plan) error {
 	p.Core = inOrder(p.Core)
 	if q := s.Budget.Quorum; len(p.Core) > 0 && (q == nil || len(p.Core) < q(p.Nodes)) {
-		return fmt.Errorf("core: %s alone are not enough to go on", names(p.Core))
+		return fmt.Errorf("core: %s alone cannot make progress", names(p.Core))
 	}
 	for i, e := range p.Faults {
 		name := KindName(e.Fault)
@@ -161,9 +161,9 @@ func (s Space) Beyond(p Plan) error {
 		}
 		switch {
 		case !slices.Contains(s.Budget.Outside, name):
-			return fmt.Errorf("faults[%d]: a %s is more than it promises to survive", i, name)
+			return fmt.Errorf("faults[%d]: a %s is not tolerated", i, name)
 		case p.passing(e.Fault) != "":
-			return fmt.Errorf("faults[%d]: a %s is more than it promises to survive in the core", i, name)
+			return fmt.Errorf("faults[%d]: a %s is not tolerated in the core", i, name)
 		}
 	}
 	return nil
@@ -217,11 +217,11 @@ func (s Space) check() error {
 	case s.Ops.Min < 0 || s.Ops.Max < s.Ops.Min:
 		return fmt.Errorf("operations from %d to %d", s.Ops.Min, s.Ops.Max)
 	case (s.Budget.Quorum == nil) != (len(s.Budget.Outside) == 0):
-		return errors.New("a budget has a quorum and kinds of faults outside, or neither")
+		return errors.New("a budget needs both a quorum and the fault kinds allowed outside the core, or neither")
 	}
 	for _, name := range s.Budget.Outside {
 		if k := kindNamed(name); k == nil || k.Harms == nil {
-			return fmt.Errorf("no fault %q could last for ever", name)
+			return fmt.Errorf("no fault %q can last forever", name)
 		}
 	}
 	for _, r := range slices.Concat(s.Links, s.ClientLinks) {
@@ -250,9 +250,9 @@ func (s Space) check() error {
 	for _, role := range s.Roles {
 		switch name := strings.TrimPrefix(role, nextPrefix); {
 		case name == "" || name != strings.TrimSpace(name):
-			return fmt.Errorf("a role %q; it should be a name that the scenario gives to SetRole, or that behind %q", role, nextPrefix)
+			return fmt.Errorf("a role %q; it should be a name that the scenario gives to SetRole, optionally prefixed with %q", role, nextPrefix)
 		case name == Emitter:
-			return fmt.Errorf("a role %q, which whoever states a fact has: name the fact in Facts", role)
+			return fmt.Errorf("a role %q, which belongs to the node that emits a fact: list the fact in Facts", role)
 		}
 	}
 	for _, fact := range s.Facts {
@@ -263,7 +263,7 @@ func (s Space) check() error {
 	for _, k := range s.Faults {
 		kind := kindNamed(k.Kind)
 		if kind == nil {
-			return fmt.Errorf("there is no fault %q", k.Kind)
+			return fmt.Errorf("unknown fault %q", k.Kind)
 		}
 		if err := k.of(kind).check(kind.instant()); err != nil {
 			return fmt.Errorf("fault %s: %w", k.Kind, err)
@@ -312,7 +312,7 @@ func checkLinks(a, b netsim.Link) error {
 	// Zero says that there is no bound, or a default, so it is no end of a range.
 	if a.Latency.Shape != b.Latency.Shape || a.FIFO != b.FIFO ||
 		(a.Latency.Max == 0) != (b.Latency.Max == 0) || (a.Latency.Alpha == 0) != (b.Latency.Alpha == 0) {
-		return fmt.Errorf("links of two sorts, %s and %s", linkText(a), linkText(b))
+		return fmt.Errorf("links of different shapes, %s and %s", linkText(a), linkText(b))
 	}
 	worst := a
 	worst.Latency.Min, worst.Reorder = b.Latency.Min, b.Reorder

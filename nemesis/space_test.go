@@ -339,7 +339,7 @@ func TestSpacesThatMakeNoSense(t *testing.T) {
 		"a duration from 0s to 30s":               func(s *Space) { s.Duration.Min = 0 },
 		"a duration from 30s to 24h0m0.001s":      func(s *Space) { s.Duration.Max = MaxDuration + time.Millisecond },
 		"operations from -1 to 150":               func(s *Space) { s.Ops.Min = -1 },
-		`there is no fault "meteor"`:              func(s *Space) { s.Faults[0].Kind = "meteor" },
+		`unknown fault "meteor"`:                  func(s *Space) { s.Faults[0].Kind = "meteor" },
 		"fault crash: a count from 19 to 18":      func(s *Space) { s.Faults[0].Count.Min = 19 },
 		"operation get: a weight of -1":           func(s *Space) { s.OpKinds[0].Weight = -1 },
 		"operation get: has a key":                func(s *Space) { s.Keys = nil },
@@ -347,13 +347,13 @@ func TestSpacesThatMakeNoSense(t *testing.T) {
 			s.Keys, s.OpKinds = []string{"x", "y"}, []OpKind{{Kind: "tick", Weight: 1}}
 		},
 		`a role "next "; it should be a name that`:      func(s *Space) { s.Roles = []string{"leader", "next "} },
-		`a role "emitter", which whoever states a fact`: func(s *Space) { s.Roles = []string{"emitter"} },
+		`a role "emitter", which belongs to the node that emits a fact`: func(s *Space) { s.Roles = []string{"emitter"} },
 		`a fact "raft.Voted"; it should be the name of`: func(s *Space) { s.Facts = []string{"raft.Voted"} },
 		"links from uniform 1ms–20ms":                   func(s *Space) { s.Links[0].Min, s.Links[0].Max = s.Links[0].Max, s.Links[0].Min },
 		"links from constant 2ns to constant 1ns": func(s *Space) {
 			s.ClientLinks = []Range[netsim.Link]{{netsim.Link{Latency: netsim.Latency{Min: 2}}, netsim.Link{Latency: netsim.Latency{Min: 1}}}}
 		},
-		"links of two sorts":                 func(s *Space) { s.Links[0].Max.FIFO = true },
+		"links of different shapes":          func(s *Space) { s.Links[0].Max.FIFO = true },
 		"latency from 3ms to 2ms":            func(s *Space) { s.Links[0].Max.Latency.Min = 3 * time.Millisecond },
 		"disks from sync 2ms":                func(s *Space) { s.Disks[0].Min.SyncMin = 2 * time.Millisecond },
 		"fault crash: a window from -1ns to": func(s *Space) { s.Faults[0].Window.Min = -1 },
@@ -364,9 +364,9 @@ func TestSpacesThatMakeNoSense(t *testing.T) {
 		"fault crash: windows of up to -1 times":      func(s *Space) { s.Faults[0].Stretch = -1 },
 		"fault crash: windows of up to 1000000 times": func(s *Space) { s.Faults[0].Stretch = 1_000_000 },
 		"fault crash: in a share of -1 ppm":           func(s *Space) { s.Faults[0].Share = -1 },
-		"a budget has a quorum and":                   func(s *Space) { s.Budget.Quorum = Majority },
-		`no fault "ring" could last for ever`:         func(s *Space) { s.Budget = Budget{Majority, []string{"ring"}} },
-		`no fault "meteor" could last for ever`:       func(s *Space) { s.Budget = Budget{Majority, []string{"meteor"}} },
+		"a budget needs both a quorum and":                   func(s *Space) { s.Budget.Quorum = Majority },
+		`no fault "ring" can last forever`:            func(s *Space) { s.Budget = Budget{Majority, []string{"ring"}} },
+		`no fault "meteor" can last forever`:          func(s *Space) { s.Budget = Budget{Majority, []string{"meteor"}} },
 	} {
 		s := kvSpace()
 		bend(&s)
@@ -586,9 +586,9 @@ func TestBeyondTheBudget(t *testing.T) {
 	rot := func(id sim.NodeID) Event { return Event{Fault: BitRot{Target: Target{Node: id}}} }
 	for want, p := range map[string]Plan{
 		"": {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{rot(3), {Until: Forever, Fault: Isolate{Target{Node: 3}}}}},
-		"faults[0]: a bit_rot is more than it promises to survive in the core": {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{rot(1)}},
-		"faults[0]: a wipe is more than it promises to survive":                {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{{Fault: Wipe{Target: Target{Node: 3}}}}},
-		"core: n2 alone are not enough to go on":                               {Nodes: 3, Core: []sim.NodeID{2}},
+		"faults[0]: a bit_rot is not tolerated in the core": {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{rot(1)}},
+		"faults[0]: a wipe is not tolerated":                {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{{Fault: Wipe{Target: Target{Node: 3}}}}},
+		"core: n2 alone cannot make progress":               {Nodes: 3, Core: []sim.NodeID{2}},
 	} {
 		if err := s.Beyond(p); want == "" {
 			assert.NoError(t, err)

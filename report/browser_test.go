@@ -66,7 +66,7 @@ func TestFailureInBrowser(t *testing.T) {
 	t.Run("violation is chosen first", func(t *testing.T) {
 		require.Equal(t, h.Step, p.selected())
 		p.until(fmt.Sprintf("document.querySelector('#live').textContent.startsWith('Step %d ')", h.Step))
-		require.Contains(t, p.text("#live"), "The violation was seen here.")
+		require.Contains(t, p.text("#live"), "The violation was detected here.")
 		require.Contains(t, p.text("#step .text"), steps[h.Step-1].Text)
 	})
 	t.Run("what fades can be read", func(t *testing.T) {
@@ -111,7 +111,7 @@ func TestFailureInBrowser(t *testing.T) {
 		}
 		x := from()
 		require.InDelta(t, eval[float64](p, fmt.Sprintf("seedbed.diagram.xOf(%d)", late.Sent)), x, 0.01)
-		require.Contains(t, p.text("#step dl"), "on its way")
+		require.Contains(t, p.text("#step dl"), "in flight")
 		p.key("a") // by steps, it is a step of the sender that left with it
 		x = from()
 		require.InDelta(t, eval[float64](p, fmt.Sprintf("seedbed.diagram.x(%d - seedbed.run.first)", sync.N)), x, 0.01)
@@ -388,8 +388,8 @@ func TestFailureInBrowser(t *testing.T) {
 		require.InDelta(t, look[0], p.number("from"), 0.01*(look[1]-look[0]))
 		require.InDelta(t, look[1], p.number("to"), 0.01*(look[1]-look[0]))
 		for wrong, told := range map[string]string{
-			"step=0": "#step=0 is not here: there are the steps 1 to ", "step=x": "#step=x is not here: ", "tab=<b>": "#tab=<b> is no tab.", "kind=nap": "#kind=nap is no kind of step.",
-			"node=99": "#node=99 is no node's number.", "view=9s..1s": "#view=9s..1s is nothing to look at: ",
+			"step=0": "#step=0 is out of range: this page has steps 1 to ", "step=x": "#step=x is out of range: ", "tab=<b>": "#tab=<b> is not a tab.", "kind=nap": "#kind=nap is not a kind of step.",
+			"node=99": "#node=99 is not a node number.", "view=9s..1s": "#view=9s..1s is not a valid range: ",
 		} {
 			eval[bool](p, fmt.Sprintf("(location.hash = %q, true)", wrong))
 			p.until(fmt.Sprintf("document.getElementById('note').textContent.startsWith(%q)", told))
@@ -432,7 +432,7 @@ func (p *tab) legend() {
 	p.click(".legends summary")
 	colours := map[string]string{
 		"message": "blue", "lost": "vermillion", "again": "purple", "fact": "green", "fault": "orange", "crash": "vermillion", "down": "quiet", "paused": "orange",
-		"planned fault, and its nodes": "orange", "violation, and what shows it": "vermillion", "known to the chosen step up to here": "accent",
+		"planned fault, and its nodes": "orange", "violation and its witnesses": "vermillion", "edge of the selected step's causal past": "accent",
 	}
 	for name, colour := range colours {
 		eval[bool](p, fmt.Sprintf(`document.querySelectorAll("#inquired").forEach(e => e.removeAttribute("id")) ||

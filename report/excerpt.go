@@ -68,10 +68,10 @@ func describeDifference(text string) string {
 		if i < len(list) {
 			return brief(list[i], mostChange)
 		}
-		return "nothing more"
+		return "missing"
 	}
 	if i == len(a) && i == len(b) {
 		return ""
 	}
-	return fmt.Sprintf("They are alike up to piece %d, which is %s in one and %s in the other", i+1, piece(a), piece(b))
+	return fmt.Sprintf("The values first differ at element %d, which is %s in one and %s in the other", i+1, piece(a), piece(b))
 }

@@ -297,13 +297,13 @@ func TestStepsThatAreAskedFor(t *testing.T) {
 	require.True(t, p.sees(h.Step-20) && p.sees(h.Step) && p.sees(h.Steps) && !p.sees(h.Step-100))
 	require.Equal(t, h.Step, p.selected(), "the violation, where it is among them")
 	require.True(t, eval[bool](p, "document.getElementById('note').hidden"))
-	all := fmt.Sprintf("this run has the steps 1 to %s, so write ?from=1&to=%d or a part of it.", grouped(h.Steps), h.Steps)
+	all := fmt.Sprintf("this run has steps 1 to %s, so write ?from=1&to=%d or a part of it.", grouped(h.Steps), h.Steps)
 	for query, wrong := range map[string]string{
-		"?from=abc":         "?from=abc is no step: ",
-		"?to=":              "?to= is no step: ",
-		"?from=-3&to=9":     "?from=-3 is no step: ",
-		"?from=0":           "?from=0 is no step: ",
-		"?from=9&to=5":      "?from=9 is behind to=5: ",
+		"?from=abc":         "?from=abc is not a step number: ",
+		"?to=":              "?to= is not a step number: ",
+		"?from=-3&to=9":     "?from=-3 is not a step number: ",
+		"?from=0":           "?from=0 is not a step number: ",
+		"?from=9&to=5":      "?from=9 is after to=5: ",
 		"?from=1&to=999999": "There is no step 999\u202f999: ",
 	} {
 		at(query)

@@ -42,9 +42,9 @@ func init() {
 }
 
 func TestStoriesOfOtherKindsOfFaults(t *testing.T) {
-	require.Equal(t, `n2 crashes (Scorch{n2 by [n1]}), and at 0.003s it starts again, incarnation 2 (Size 3→0).
+	require.Equal(t, `n2 crashes (Scorch{n2 by [n1]}), and at 0.003s it restarts as incarnation 2 (Size 3→0).
 n2 has v1.
-That violates always "so it is": n2 has v1.
+This violates always "so it is": n2 has v1.
 `, tale(t, trace.Outcome{Verdict: "invalid", Detail: "n2 has v1", Step: 4, Node: 2},
 		step(sim.KindFault, 0, "Scorch{n2 by [n1]}"), step(sim.KindCrash, 2, ""), again(2), step(sim.KindFact, 2, "Has{v1 of 7}")))
 }

@@ -79,7 +79,7 @@ type Link struct {
 func Linear(page string, linear []byte) (path string, links []Link) {
 	path = strings.TrimSuffix(page, ".html") + ".linear.html"
 	if linear != nil {
-		links = []Link{{"the history, and how far it can be put in order, as Porcupine draws it", filepath.Base(path)}}
+		links = []Link{{"the history and its longest linearization, drawn by Porcupine", filepath.Base(path)}}
 	}
 	return path, links
 }

@@ -55,7 +55,7 @@ func TestPairInBrowser(t *testing.T) {
 	t.Run("told", func(t *testing.T) {
 		h := opened(t, with).Header()
 		require.Contains(t, p.text("#pane0 h2"), first.At().String()+", on "+h.Name(first.Node))
-		require.Contains(t, p.text("#pane0"), fmt.Sprintf("left out: fault %d, what is left out", left))
+		require.Contains(t, p.text("#pane0"), fmt.Sprintf("omitted: fault %d, what is left out", left))
 		require.Contains(t, p.text("#pane0 .commands code"), "seedbed diff")
 		require.Equal(t, len(apart), eval[int](p, "document.querySelectorAll('#pane0 tbody tr').length"))
 		require.Contains(t, p.text("#caption"), "with")

@@ -212,9 +212,9 @@ func raftCurves(t *testing.T, p *tab, s *harness.Scenario, plan nemesis.Plan) {
 	const bins = 120
 	size := float64(end) / bins
 	bin := func(at time.Duration) int { return min(bins-1, int(float64(at)/size)) }
-	outcomes := all[fmt.Sprintf("operations that ended, by outcome, of %.2g s each", size/1e9)]
+	outcomes := all[fmt.Sprintf("completed operations, by outcome, of %.2g s each", size/1e9)]
 	require.Len(t, outcomes.Series, 3)
-	latency := all["latency of operations that succeeded, by when they ended"]
+	latency := all["latency of successful operations, by completion time"]
 	require.Equal(t, "ms", latency.Unit)
 	var took [bins][]time.Duration
 	var counts [bins]map[string]int
@@ -246,7 +246,7 @@ func raftCurves(t *testing.T, p *tab, s *harness.Scenario, plan nemesis.Plan) {
 		}
 	}
 	require.Greater(t, seen, 40)
-	per := all["messages for each operation, so far"].Series[0].Y
+	per := all["messages per operation, cumulative"].Series[0].Y
 	require.InDelta(t, float64(messages)/float64(len(ops)), *per[bins-1], 1e-9)
 
 	require.Contains(t, p.text(".curves"), fmt.Sprintf("messages: %s", strings.TrimSuffix(strconv.FormatFloat(least(per), 'g', 3, 64), ".0")), "told in words, too")
@@ -273,7 +273,7 @@ func TestCurveOfLonelyValues(t *testing.T) {
 	plan.Ops, plan.Faults = nil, nil // which leaves those at the end, one in a while
 	p := newTab(t, "light")
 	p.open(record(t, s, plan, harness.Options{}), report.About{})
-	medians, lonely := p.curves()["latency of operations that succeeded, by when they ended"].Series[0].Y, 0
+	medians, lonely := p.curves()["latency of successful operations, by completion time"].Series[0].Y, 0
 	for b := 1; b+1 < len(medians); b++ {
 		if medians[b] != nil && medians[b-1] == nil && medians[b+1] == nil {
 			lonely++

@@ -156,9 +156,9 @@ func (s *story) describeLostRecords() (list []Sentence) {
 		if l.at.N >= s.end || !s.involved[l.at.Node] || len(list) == mostLosses {
 			continue
 		}
-		text := fmt.Sprintf("%s starts again at %s without what it said at %s, step %d: it %s", s.name(l.at.Node), l.at.At, l.record.At, l.record.N, brief(l.record.say, mostText))
+		text := fmt.Sprintf("%s restarts at %s and has lost the record from %s (step %d), when it %s", s.name(l.at.Node), l.at.At, l.record.At, l.record.N, brief(l.record.say, mostText))
 		if l.more > 0 {
-			text += fmt.Sprintf("; nor has it %d later ones", l.more)
+			text += fmt.Sprintf("; it has also lost %d later ones", l.more)
 		}
 		list = append(list, Sentence{Text: text + "."})
 	}

@@ -68,8 +68,8 @@ func (s *story) repeated() (list []Sentence) {
 		if len(r.took) < 2 {
 			continue
 		}
-		number, _ := operationText(r.ask.Text)
-		list = append(list, Sentence{Text: fmt.Sprintf("The request of %s came more than once: %s.", number, s.takers(r))})
+		number, _ := r.ask.Operation()
+		list = append(list, Sentence{Text: fmt.Sprintf("The request for %s was processed more than once: %s.", number, s.takers(r))})
 	}
 	return list
 }
@@ -89,9 +89,9 @@ func (s *story) takers(r *request) string {
 	for _, id := range nodes {
 		list := times[id]
 		if more := len(list) - most; more > 0 {
-			list = append(list[:most], fmt.Sprintf("%d times more", more))
+			list = append(list[:most], fmt.Sprintf("%d more times", more))
 		}
-		text = append(text, fmt.Sprintf("%s took it up at %s", s.name(id), enumerate(list)))
+		text = append(text, fmt.Sprintf("%s handled it at %s", s.name(id), enumerate(list)))
 	}
 	return enumerate(text)
 }

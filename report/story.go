@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -104,7 +103,7 @@ func (s *story) readAll(t *trace.Reader, most uint64) (skipped []Sentence, err e
 	first := begin
 	if last-begin >= most {
 		first = last - most + 1
-		skipped = []Sentence{{Text: fmt.Sprintf("What came before step %d is not told.", first)}}
+		skipped = []Sentence{{Text: fmt.Sprintf("Events before step %d are omitted.", first)}}
 	}
 	for step, err := range t.Window(first, last) {
 		if err != nil {
@@ -211,13 +210,13 @@ func (s *story) read(step *trace.Step) {
 		if !t.marked || step.Kind == sim.KindTimer {
 			return
 		}
-		t.say = "gets " + step.Text
+		t.say = "receives " + step.Text
 	case sim.KindFact:
 		boot := s.silent[step.Node]
 		delete(s.silent, step.Node)
 		known := s.words.say(step, s.header.Name(step.Node), t)
 		if !known {
-			t.say, t.quoted = "says "+step.Text, true
+			t.say, t.quoted = "emits "+step.Text, true
 		}
 		if s.logs.applyFact(t); !known && !t.marked {
 			return
@@ -230,7 +229,7 @@ func (s *story) read(step *trace.Step) {
 			t.input = &in
 		}
 	case sim.KindInvoke:
-		number, what := operationText(step.Text)
+		number, what := step.Operation()
 		t.say, t.about = what, tokens(step.Text)
 		s.begins(number, t)
 		s.clients[step.Node] = true
@@ -238,7 +237,7 @@ func (s *story) read(step *trace.Step) {
 			s.requests = append(s.requests, &request{ask: t, came: map[uint64]bool{}})
 		}
 	case sim.KindReturn:
-		number, what := operationText(step.Text)
+		number, what := step.Operation()
 		t.say, t.about = what, tokens(step.Text)
 		if ask := s.ends(number, t); ask != nil {
 			if in := s.heard[step.Node]; in.N > ask.N {
@@ -258,31 +257,20 @@ func (s *story) read(step *trace.Step) {
 		if step.Incarnation < 2 {
 			return
 		}
-		t.say = fmt.Sprintf("starts again, incarnation %d%s", step.Incarnation, forgets(step.Changes))
+		t.say = fmt.Sprintf("restarts as incarnation %d%s", step.Incarnation, forgets(step.Changes))
 		s.ends("crash "+node, t)
 		s.silent[step.Node] = t
 	case sim.KindPause:
 		if len(s.open["pause "+node]) > 0 {
 			return
 		}
-		t.say = "stands still"
+		t.say = "pauses"
 		s.begins("pause "+node, t)
 	case sim.KindResume:
-		t.say = "goes on"
+		t.say = "resumes"
 		s.ends("pause "+node, t)
 	case sim.KindFault:
-		fault, healed := strings.CutPrefix(step.Text, "Healed ")
-		if healed {
-			s.ends("fault "+fault, t)
-		} else {
-			s.begins("fault "+fault, t)
-		}
-		if m := aimed.FindStringSubmatch(fault); m != nil && nemesis.TellingOf(fault) == nemesis.TellDamage {
-			s.harms[m[1]] = fault
-			if healed {
-				delete(s.harms, m[1])
-			}
-		}
+		s.readFault(t)
 		t.say = step.Text
 	case sim.KindDrop:
 		if len(s.open["crash "+node]) == 0 { // of a node that is down there is nothing to say
@@ -299,8 +287,24 @@ func (s *story) read(step *trace.Step) {
 
 func (s *story) begins(what string, t *telling) { s.open[what] = append(s.open[what], t) }
 
-// aimed matches the text of a fault that strikes one node, by its name.
-var aimed = regexp.MustCompile(`^\w+\{(\w+)[^:]*\}$`)
+// readFault records that a fault begins or ends, and whose disk it will damage at the next crash.
+func (s *story) readFault(t *telling) {
+	f := trace.ParseFault(t.Text)
+	if f.Moot {
+		return
+	}
+	if f.Healed {
+		s.ends("fault "+f.Text, t)
+	} else {
+		s.begins("fault "+f.Text, t)
+	}
+	if len(f.Args) > 0 && nemesis.TellingOf(f.Text) == nemesis.TellDamage {
+		s.harms[f.Args[0]] = f.Text
+		if f.Healed {
+			delete(s.harms, f.Args[0])
+		}
+	}
+}
 
 // ends takes note of what ends with a step: of several the last that began. It is nil if there is none.
 func (s *story) ends(what string, t *telling) *telling {
@@ -312,12 +316,6 @@ func (s *story) ends(what string, t *telling) *telling {
 	s.open[what] = s.open[what][:n]
 	began.ended = t
 	return began
-}
-
-// operationText divides the text of an operation's begin or end in its number and the rest.
-func operationText(text string) (number, what string) {
-	number, what, _ = strings.Cut(text, " ")
-	return number, what
 }
 
 // forgets tells what a boot has changed.

@@ -47,7 +47,7 @@ func TestStory(t *testing.T) {
 	require.Equal(t, h.Step, end.Step)
 	require.Equal(t, all(t, r)[h.Step-1].At, end.At)
 	require.Contains(t, end.Text, h.Property)
-	require.Contains(t, text.String(), fmt.Sprintf("%-20s  That violates", fmt.Sprintf("%s step %d", end.At, end.Step)))
+	require.Contains(t, text.String(), fmt.Sprintf("%-20s  This violates", fmt.Sprintf("%s step %d", end.At, end.Step)))
 	require.Contains(t, text.String(), h.Name(h.Node)+" becomes leader of term ")
 	require.Contains(t, text.String(), " votes for "+h.Name(h.Node))
 	require.LessOrEqual(t, strings.Count(text.String(), "\n"), 42)
@@ -72,7 +72,7 @@ func TestStoryOfTheWhole(t *testing.T) {
 			}
 		}
 		require.Positive(t, told, "%s in %v", version, story)
-		require.Contains(t, story[len(story)-1].Text, "Once all was over")
+		require.Contains(t, story[len(story)-1].Text, "The completed run violates")
 		return
 	}
 	t.Fatal("no seed shows the anomaly")
@@ -178,12 +178,12 @@ func again(node sim.NodeID) trace.Step {
 func TestStoryOfOperations(t *testing.T) {
 	require.Equal(t, `n1 leads term 1.
 n2 leads term 2.
-c1 asks for put v1 (#0).
+c1 invokes put v1 (#0).
 n2 has v1, on Put{v1} from c1.
-c1 hears from n2 of #0: ok.
-c1 asks for get (#1), and hears from n1 at 0.014s: ok nothing.
-When n1 answered #1, it had not heard that n2 leads term 2, nor of #0 from any other server.
-Once all was over, it violates always "so it is": get of c1 has no place.
+c1 receives the result of #0 from n2: ok.
+c1 invokes get (#1), and receives the result at 0.014s from n1: ok nothing.
+When n1 answered #1, no other server had told it that n2 leads term 2, or about #0.
+The completed run violates always "so it is": get of c1 has no place.
 `, tale(t, trace.Outcome{Detail: "get of n3 has no place\n  order", Ops: []uint64{5, 10}},
 		step(sim.KindTimer, 1, ""), in(1, step(sim.KindFact, 1, "Leads{1}")),
 		step(sim.KindTimer, 2, ""), in(3, step(sim.KindFact, 2, "Leads{2}")),
@@ -198,11 +198,11 @@ Once all was over, it violates always "so it is": get of c1 has no place.
 		long = append(long, step(sim.KindFact, 1, "Has{v1 of 1}"))
 	}
 	long = append(long, step(sim.KindInvoke, 3, "#1 get"))
-	require.Contains(t, tale(t, trace.Outcome{Ops: []uint64{1, 52}}, long...), "c1 asks for put v1 (#0).\nn1 has v1.\n… 32 more …\n")
+	require.Contains(t, tale(t, trace.Outcome{Ops: []uint64{1, 52}}, long...), "c1 invokes put v1 (#0).\nn1 has v1.\n… 32 more …\n")
 	require.Contains(t, tale(t, trace.Outcome{Detail: "put is lost", Ops: []uint64{1, 3}},
 		step(sim.KindInvoke, 3, "#0 put v1"), in(1, step(sim.KindReturn, 3, "#0 info")), step(sim.KindInvoke, 3, "#1 put v2"),
-	), `c1 asks for put v1 (#0), and gives up at 0.002s, and does not know whether it has happened.
-c1 asks for put v2 (#1).
+	), `c1 invokes put v1 (#0), and gives up at 0.002s without knowing whether it took effect.
+c1 invokes put v2 (#1).
 `)
 }
 
@@ -210,16 +210,16 @@ c1 asks for put v2 (#1).
 // them off, messages that were lost on the way to them; and whether who violates knew what others did.
 func TestStoryTellsCircumstances(t *testing.T) {
 	lost := drop(1, 2, "Beat")
-	require.Equal(t, `n2 crashes (TornWrite{n2 inside sync}), and at 0.004s it starts again, incarnation 2 (Size 3→0).
-Partition{n1|n2} is in force from now on.
+	require.Equal(t, `n2 crashes (TornWrite{n2 inside sync}), and at 0.004s it restarts as incarnation 2 (Size 3→0).
+Partition{n1|n2} is active from now on.
 n2 leads term 7.
 n2 has v1.
-n2 has v1; n1 never hears of that.
-n2 sends v1, and that is lost on the way to n1.
+n2 has v1; n1 never learns of this.
+n2 sends v1, but the message is lost on the way to n1.
 Meanwhile 8 messages from n2 to n1 are lost.
-n1 stands still, and at 0.026s it goes on.
+n1 pauses, and at 0.026s it resumes.
 n1 leads term 8, and has v2.
-That violates always "so it is": n1 has v2, where n2 has v1.
+This violates always "so it is": n1 has v2, where n2 has v1.
 `, tale(t, trace.Outcome{Detail: "n1 has v2, where n2 has v1", Step: 29, Node: 1},
 		step(sim.KindFault, 0, "TornWrite{n2 inside sync}"), step(sim.KindCrash, 2, ""), drop(2, 1, "Copy{v1}"), again(2), step(sim.KindFault, 0, "Healed TornWrite{n2 inside sync}"),
 		step(sim.KindFault, 0, "Partition{n1|n2}"), step(sim.KindFault, 0, "Isolate{n2} is moot: n2 is down"), step(sim.KindFault, 0, "Slow{n1 +1ms}"), // before it begins
@@ -251,10 +251,10 @@ func TestStoryOfLosses(t *testing.T) {
 func TestStoryGoesOnToTheEnd(t *testing.T) {
 	require.Equal(t, `n1 has v1.
 n2 crashes.
-Isolate{n2} is in force until 0.004s.
-Slow{n1 +3ms} is in force from now on.
-ClockJump{all +4ms} is in force from now on.
-Once all was over, it violates always "so it is": n2 lacks v1.
+Isolate{n2} is active until 0.004s.
+Slow{n1 +3ms} is active from now on.
+ClockJump{all +4ms} is active from now on.
+The completed run violates always "so it is": n2 lacks v1.
 `, tale(t, trace.Outcome{Detail: "n2 lacks v1"},
 		step(sim.KindFact, 1, "Has{v1 of 1}"), step(sim.KindCrash, 2, ""),
 		step(sim.KindFault, 0, "Isolate{n2}"), step(sim.KindFault, 0, "Healed Isolate{n2}"),
@@ -264,13 +264,13 @@ Once all was over, it violates always "so it is": n2 lacks v1.
 // Where a violation names nothing else, it is about what nodes say of each other.
 func TestStoryOfNodes(t *testing.T) {
 	require.Contains(t, tale(t, trace.Outcome{Detail: "n1 takes n2 for dead, which is alive"},
-		step(sim.KindFact, 1, "Takes{n3"), step(sim.KindFact, 1, "Takes{n2")), "n1 takes n2 for dead.\nOnce")
+		step(sim.KindFact, 1, "Takes{n3"), step(sim.KindFact, 1, "Takes{n2")), "n1 takes n2 for dead.\nThe completed run")
 }
 
 // What is called by several words is found by all of them.
 func TestStoryOfWhatIsQuoted(t *testing.T) {
 	require.Equal(t, `n1 counts 44 click b.
-Once all was over, it violates always "so it is": 44 click b of partition 0 is lost.
+The completed run violates always "so it is": 44 click b of partition 0 is lost.
 `, tale(t, trace.Outcome{Detail: "44 click b of partition 0 is lost"},
 		step(sim.KindFact, 1, "Counts{44 click b"), step(sim.KindFact, 1, "Counts{5 click b"), step(sim.KindFact, 1, "Counts{4 click b"),
 		step(sim.KindFact, 1, "Counts{44 click bc")))
@@ -283,7 +283,7 @@ Once all was over, it violates always "so it is": 44 click b of partition 0 is l
 
 // Where it names nothing that is told, but a kind of things and which of them, it is about that.
 func TestStoryOfKinds(t *testing.T) {
-	require.Contains(t, tale(t, trace.Outcome{Detail: "nobody heard of n1 in term 4"}, step(sim.KindFact, 1, "Leads{3}"), step(sim.KindFact, 2, "Leads{4}")), "n2 leads term 4.\nOnce")
+	require.Contains(t, tale(t, trace.Outcome{Detail: "nobody heard of n1 in term 4"}, step(sim.KindFact, 1, "Leads{3}"), step(sim.KindFact, 2, "Leads{4}")), "n2 leads term 4.\nThe completed run")
 }
 
 // What a node says in one handler is one sentence, and does not become long.
@@ -293,16 +293,16 @@ func TestStoryOfHandlers(t *testing.T) {
 		steps = append(steps, in(1, step(sim.KindFact, 1, fmt.Sprintf("Counts{%d of v1", i))))
 	}
 	require.Contains(t, tale(t, trace.Outcome{Detail: "v1 is gone"}, steps...),
-		"n1 counts 0 of v1, and counts 1 of v1, and counts 2 of v1, and counts 3 of v1, and 3 more.\nOnce")
+		"n1 counts 0 of v1, and counts 1 of v1, and counts 2 of v1, and counts 3 of v1, and 3 more.\nThe completed run")
 }
 
 // Neighbours that say the same are one sentence, unless it is one node that says it twice.
 func TestStoryOfManyAlike(t *testing.T) {
 	require.Contains(t, tale(t, trace.Outcome{Detail: "v1 is there"}, step(sim.KindFact, 1, "Has{v1 of 1"), step(sim.KindFact, 2, "Has{v1 of 1"),
 		step(sim.KindFact, 3, "Has{v1 of 1"), step(sim.KindFact, 2, "Has{v1 of 1"), step(sim.KindFact, 2, "Has{v1 of 1")),
-		"n1 has v1; so do n2 and c1.\nn2 has v1.\nn2 has v1.\nOnce")
+		"n1 has v1; so do n2 and c1.\nn2 has v1.\nn2 has v1.\nThe completed run")
 	require.Contains(t, tale(t, trace.Outcome{Detail: "v1 is there"}, step(sim.KindFact, 1, "Has{v1 of 1"), step(sim.KindFault, 0, "Slow{n1}"), step(sim.KindFault, 0, "ClockJump{n1}")),
-		"Slow{n1} is in force from now on; so is ClockJump{n1}.\n")
+		"Slow{n1} is active from now on; so is ClockJump{n1}.\n")
 }
 
 // What a violation names may be what all is about: then it is told of only if there is nothing else.
@@ -311,7 +311,7 @@ func TestStoryOfWhatIsRare(t *testing.T) {
 	for range 40 {
 		steps = append(steps, step(sim.KindFact, 2, "Has{v9 of 3}"))
 	}
-	require.Equal(t, "n1 has v1.\nOnce", tale(t, trace.Outcome{Detail: "v1 is not v9"}, steps...)[:15])
+	require.Equal(t, "n1 has v1.\nThe completed run", tale(t, trace.Outcome{Detail: "v1 is not v9"}, steps...)[:len("n1 has v1.\nThe completed run")])
 	require.Contains(t, tale(t, trace.Outcome{Detail: "v9 is not there"}, steps...), "n2 has v9.")
 }
 
@@ -325,7 +325,7 @@ func TestLongStoriesAreCut(t *testing.T) {
 	require.LessOrEqual(t, strings.Count(text, "\n"), 30)
 	require.True(t, strings.HasPrefix(text, "n1 has v1.\n… 163 more …\nn1 has v1.\n"), "of nodes those come first that the violation names: %s", text)
 	require.Contains(t, text, "n1 has v1.\nn1 has v1.\n… 4 more …\nn1 has v1.\n", "where few are left out, that is said with the next")
-	require.Contains(t, text, "… 3 more …\nOnce")
+	require.Contains(t, text, "… 3 more …\nThe completed run")
 }
 
 // The step that violates is told, however much there is, and whether its node has said that before.
@@ -341,15 +341,15 @@ func TestStoryTellsWhatViolates(t *testing.T) {
 	}
 	steps = append(steps, in(handler, step(sim.KindFact, 1, "Has{v1 of 3}")))
 	text := tale(t, trace.Outcome{Detail: "n1 has v1 anew", Step: uint64(len(steps)), Node: 1}, steps...)
-	require.Contains(t, text, "n1 counts 0 of v1, and counts 1 of v1, and counts 2 of v1, and counts 3 of v1, and 1 more, and has v1, as it did at 0.059s.\nThat violates")
-	require.Contains(t, text, "n1 crashes, and at 0.062s it starts again, incarnation 2 (Size 3→0).\nn1 counts 2 of v2.\nn1 counts 0", "what it knows then")
+	require.Contains(t, text, "n1 counts 0 of v1, and counts 1 of v1, and counts 2 of v1, and counts 3 of v1, and 1 more, and has v1, as it did at 0.059s.\nThis violates")
+	require.Contains(t, text, "n1 crashes, and at 0.062s it restarts as incarnation 2 (Size 3→0).\nn1 counts 2 of v2.\nn1 counts 0", "what it knows then")
 }
 
 // What the sender of a message did as it sent it is told, if the message makes a node violate something.
 func TestStoryOfTheSender(t *testing.T) {
 	require.Equal(t, `n2 counts 2 of these.
 n1 has v1, on Copy{v1} from n2.
-That violates always "so it is": n1 has v1 alone.
+This violates always "so it is": n1 has v1 alone.
 `, tale(t, trace.Outcome{Detail: "n1 has v1 alone", Step: 6, Node: 1},
 		step(sim.KindTimer, 2, ""), step(sim.KindFact, 2, "Counts{3 of those}"), in(1, step(sim.KindFact, 2, "Counts{2 of these}")),
 		step(sim.KindTimer, 1, ""), deliver(1, 2, 1, "Copy{v1}"), in(5, step(sim.KindFact, 1, "Has{v1 of 3}"))))
@@ -357,14 +357,14 @@ That violates always "so it is": n1 has v1 alone.
 
 // A request that has done something more than once is told of, each time.
 func TestStoryOfWhatCameAgain(t *testing.T) {
-	require.Equal(t, `c1 asks for put (#0).
+	require.Equal(t, `c1 invokes put (#0).
 n2 has v1, on Put from c1.
 n2 has v2, on Put from c1.
-c1 hears from n2 of #0: ok.
+c1 receives the result of #0 from n2: ok.
 n2 leads term 2.
-c1 asks for get (#1), and hears from n2 at 0.011s: ok both.
-The request of #0 came more than once: n2 took it up at 0.003s and 0.005s.
-Once all was over, it violates always "so it is": get of c1 has no place.
+c1 invokes get (#1), and receives the result at 0.011s from n2: ok both.
+The request for #0 was processed more than once: n2 handled it at 0.003s and 0.005s.
+The completed run violates always "so it is": get of c1 has no place.
 `, tale(t, trace.Outcome{Detail: "get of n3 has no place", Ops: []uint64{1, 9}},
 		step(sim.KindInvoke, 3, "#0 put"), deliver(2, 3, 1, "Put"), in(2, step(sim.KindFact, 2, "Has{v1 of 2}")),
 		deliver(2, 3, 1, "Put"), in(4, step(sim.KindFact, 2, "Has{v2 of 2}")), deliver(3, 2, 4, "Done"), in(6, step(sim.KindReturn, 3, "#0 ok")),
@@ -378,25 +378,25 @@ Once all was over, it violates always "so it is": get of c1 has no place.
 func TestStoryOfWaits(t *testing.T) {
 	never := trace.Outcome{Detail: "n1 is behind", Property: `eventually "so it is"`}
 	require.Equal(t, `n1 crashes.
-c1 waits from 0.002s to the end for get (#1); the last that it asked is n2, at 0.005s, and that was lost; the last that it heard is Nothing from n1, at 0.004s.
-c2 waits from 0.006s to the end for put (#2).
-n1 is down since 0.009s; the last that it said, at 0.007s: it leads term 2; the last that it heard, at 0.003s: Get from c1.
-n2 stands still since 0.010s; the last that it said, at 0.008s: it has v1.
-Once all was over, it violates eventually "so it is": n1 is behind.
+c1 waits from 0.002s until the end of the run for get (#1); its last request went to n2 at 0.005s and was lost; it last received Nothing from n1 at 0.004s.
+c2 waits from 0.006s until the end of the run for put (#2).
+n1 has been down since 0.009s; its last event, at 0.007s: it leads term 2; its last message received, at 0.003s: Get from c1.
+n2 has been paused since 0.010s; its last event, at 0.008s: it has v1.
+The completed run violates eventually "so it is": n1 is behind.
 `, tale(t, never,
 		step(sim.KindInvoke, 3, "#0 put"), // given up without a word
 		step(sim.KindInvoke, 3, "#1 get"), deliver(1, 3, 2, "Get"), deliver(3, 1, 3, "Nothing"), drop(2, 3, "Get"), step(sim.KindInvoke, 4, "#2 put"),
 		step(sim.KindFact, 1, "Leads{2}"), step(sim.KindFact, 2, "Has{v1 of 2}"), step(sim.KindCrash, 1, ""), step(sim.KindPause, 2, "")))
 	never.Detail = "0 of 2 are there"
-	require.Equal(t, `n2 is up to the end; the last that it said, at 0.001s: it leads term 2.
-n1 is up to the end; the last that it said, at 0.002s: it has v1.
-Once all was over, it violates eventually "so it is": 0 of 2 are there.
+	require.Equal(t, `n2 is up at the end of the run; its last event, at 0.001s: it leads term 2.
+n1 is up at the end of the run; its last event, at 0.002s: it has v1.
+The completed run violates eventually "so it is": 0 of 2 are there.
 `, tale(t, never, step(sim.KindFact, 2, "Leads{2}"), step(sim.KindFact, 1, "Has{v1 of 2}")), "who has been silent for longest comes first")
 	var asks []trace.Step
 	for client := range sim.NodeID(6) {
 		asks = append(asks, step(sim.KindInvoke, client+3, "#0 get"))
 	}
-	require.Contains(t, tale(t, never, asks...), "So do 2 more operations.\nOnce")
+	require.Contains(t, tale(t, never, asks...), "Another 2 operations are also pending.\nThe completed run")
 }
 
 // Every story of the catalogue's demonstrations is short, and ends with the violation.
@@ -449,7 +449,7 @@ func TestALongStoryIsOfLastSteps(t *testing.T) {
 	first := r.Header().Step - most + 1
 	part, err := report.StoryOf(r, most)
 	require.NoError(t, err)
-	require.Equal(t, fmt.Sprintf("What came before step %d is not told.", first), part[0].Text)
+	require.Equal(t, fmt.Sprintf("Events before step %d are omitted.", first), part[0].Text)
 	require.Equal(t, whole[len(whole)-1], part[len(part)-1])
 	require.Greater(t, len(part), 3)
 	for _, s := range part[1:] {

@@ -113,13 +113,11 @@ func (t *telling) lasts(step uint64) bool { return t.ended == nil || t.ended.N >
 
 // struck reports whether a fault has struck someone with a part in the story, without a step that says so.
 func (s *story) struck(fault string) bool {
-	if strings.HasPrefix(fault, "Healed ") || strings.Contains(fault, " is moot: ") {
+	f := trace.ParseFault(fault)
+	if how := nemesis.TellingOf(fault); f.Healed || f.Moot || how != nemesis.TellFault && how != nemesis.TellCut {
 		return false
 	}
-	if how := nemesis.TellingOf(fault); how != nemesis.TellFault && how != nemesis.TellCut {
-		return false
-	}
-	return slices.ContainsFunc(strings.FieldsFunc(fault, notInName), func(word string) bool {
+	return slices.ContainsFunc(f.Args, func(word string) bool {
 		return word == "all" || slices.ContainsFunc(slices.Collect(maps.Keys(s.involved)), func(id sim.NodeID) bool { return s.name(id) == word })
 	})
 }
@@ -130,8 +128,6 @@ func (s *story) felt(fault *telling) bool {
 		return s.involved[m.Node] && s.involved[m.Peer] && m.Sent >= fault.At && (fault.ended == nil || m.Sent <= fault.ended.At)
 	})
 }
-
-func notInName(r rune) bool { return strings.ContainsRune(" ,|→{}", r) }
 
 // sentences tells what was chosen.
 func (s *story) sentences() []Sentence {
@@ -174,9 +170,9 @@ func (s *story) sentences() []Sentence {
 // violation is the last sentence.
 func (s *story) violation() Sentence {
 	headline := strings.TrimSuffix(s.excerpt(s.headline, mostReason), ".")
-	end := Sentence{Step: s.header.Step, At: s.at, Text: fmt.Sprintf("That violates %s: %s.", s.header.Property, headline)}
+	end := Sentence{Step: s.header.Step, At: s.at, Text: fmt.Sprintf("This violates %s: %s.", s.header.Property, headline)}
 	if end.Step == 0 {
-		end.Text = fmt.Sprintf("Once all was over, it violates %s: %s.", s.header.Property, headline)
+		end.Text = fmt.Sprintf("The completed run violates %s: %s.", s.header.Property, headline)
 	}
 	if s.proof != "" {
 		end.Text += " " + s.proof + "."
@@ -260,15 +256,15 @@ func (s *story) sentence(all []*telling) string {
 	who := s.name(t.actor())
 	switch t.Kind {
 	case sim.KindInvoke:
-		number, _ := operationText(t.Text)
-		text := fmt.Sprintf("%s asks for %s (%s)", who, brief(t.say, mostText), number)
+		number, _ := t.Operation()
+		text := fmt.Sprintf("%s invokes %s (%s)", who, brief(t.say, mostText), number)
 		if len(all) > 1 {
-			text += ", and " + s.outcome(all[1], fmt.Sprintf("at %s", all[1].At))
+			text += ", and " + s.outcome(all[1], "")
 		}
 		return text + "."
 	case sim.KindReturn:
-		number, _ := operationText(t.Text)
-		return fmt.Sprintf("%s %s.", who, s.outcome(t, "of "+number))
+		number, _ := t.Operation()
+		return fmt.Sprintf("%s %s.", who, s.outcome(t, number))
 	case sim.KindCrash, sim.KindPause:
 		if end := t.ended; end != nil && end.Kind != sim.KindCrash {
 			return fmt.Sprintf("%s %s, and at %s it %s.", who, t.say, end.At, end.say)
@@ -277,18 +273,18 @@ func (s *story) sentence(all []*telling) string {
 	case sim.KindFault:
 		switch {
 		case t.ended == nil:
-			return t.say + " is in force from now on."
+			return t.say + " is active from now on."
 		case t.ended.At == t.At:
-			return t.say + " strikes."
+			return t.say + " is injected."
 		}
-		return fmt.Sprintf("%s is in force until %s.", t.say, t.ended.At)
+		return fmt.Sprintf("%s is active until %s.", t.say, t.ended.At)
 	case sim.KindDrop:
 		var deaf []string
 		for _, t := range all {
 			deaf = append(deaf, s.name(t.Node))
 		}
 		deaf = slices.Compact(slices.Sorted(slices.Values(deaf)))
-		return fmt.Sprintf("%s %s, and that is lost on the way to %s.", who, brief(t.say, mostText), enumerate(deaf))
+		return fmt.Sprintf("%s %s, but the message is lost on the way to %s.", who, brief(t.say, mostText), enumerate(deaf))
 	case sim.KindDeliver:
 		text := fmt.Sprintf("%s %s from %s", who, brief(t.say, mostText), s.name(t.Peer))
 		if t.repeated {
@@ -307,7 +303,7 @@ func (s *story) sentence(all []*telling) string {
 	}
 	own := s.header.Node // that violates
 	if own != sim.Nobody && t.Node != own && t.Kind == sim.KindFact && t.depth == 0 && !s.causal.Before(t.N, s.header.Step) && !s.speaksOf(own, t.about) {
-		text += fmt.Sprintf("; %s never hears of that", s.name(own))
+		text += fmt.Sprintf("; %s never learns of this", s.name(own))
 	}
 	return text + "."
 }
@@ -352,22 +348,23 @@ func (s *story) says(all []*telling) (list []string) {
 	return list
 }
 
-// outcome tells how an operation ends, of which or when.
-func (s *story) outcome(t *telling, which string) string {
+// outcome tells how an operation ends. It names the operation's number, or, if the sentence has named it already, the time.
+func (s *story) outcome(t *telling, number string) string {
 	out, result, _ := strings.Cut(t.say, " ")
-	by := ""
+	which, abandoned := " of "+number, "on "+number
+	if number == "" {
+		which, abandoned = fmt.Sprintf(" at %s", t.At), fmt.Sprintf("at %s", t.At)
+	}
 	if t.answer != nil {
-		by = " from " + s.name(t.answer.Peer)
+		which += " from " + s.name(t.answer.Peer)
 	}
 	switch out {
-	case sim.OK.String():
-		out = "ok"
 	case sim.Fail.String():
-		out = "it has not happened"
+		out = "failed"
 	case sim.Info.String():
-		return "gives up " + strings.TrimPrefix(which, "of ") + ", and does not know whether it has happened"
+		return "gives up " + abandoned + " without knowing whether it took effect"
 	}
-	return strings.TrimSpace(fmt.Sprintf("hears%s %s: %s %s", by, which, out, s.excerpt(result, mostText)))
+	return strings.TrimSpace(fmt.Sprintf("receives the result%s: %s %s", which, out, s.excerpt(result, mostText)))
 }
 
 // unheard tells what had not come, by way of other servers, to who answered the last of the operations that show the
@@ -387,23 +384,23 @@ func (s *story) unheard() []Sentence {
 			what = append(what, fmt.Sprintf("that %s %s", s.name(t.Node), t.say))
 		}
 		if a := t.answer; a != nil && t != last.ended && a.Peer != answer.Peer && t.N < last.N && t.told && !s.servers.Before(a.Cause, answer.Cause) && !s.reached(t, answer) {
-			number, _ := operationText(t.Text)
-			what = append(what, "of "+number)
+			number, _ := t.Operation()
+			what = append(what, "about "+number)
 		}
 	}
 	if len(what) == 0 {
 		return nil
 	}
-	number, _ := operationText(last.Text)
-	return []Sentence{{Text: fmt.Sprintf("When %s answered %s, it had not heard %s from any other server.", s.name(answer.Peer), number, strings.Join(what, ", nor "))}}
+	number, _ := last.Operation()
+	return []Sentence{{Text: fmt.Sprintf("When %s answered %s, no other server had told it %s.", s.name(answer.Peer), number, strings.Join(what, ", or "))}}
 }
 
 // reached reports whether the server that gave an answer had heard of an operation by then: in any text that names the
 // operation, or something that it alone asked for.
 func (s *story) reached(end *telling, answer *trace.Step) bool {
-	number, _ := operationText(end.Text)
+	number, _ := end.Operation()
 	for _, tr := range s.evidence() {
-		about := func(t *telling) bool { n, _ := operationText(t.Text); return t.Kind == sim.KindInvoke && n == number }
+		about := func(t *telling) bool { n, _ := t.Operation(); return t.Kind == sim.KindInvoke && n == number }
 		if slices.ContainsFunc(tr.steps, about) && slices.ContainsFunc(tr.steps, func(t *telling) bool { return t.Node == answer.Peer && t.N <= answer.N }) {
 			return true
 		}

@@ -84,11 +84,11 @@ func (s *story) addLogAndStateSteps(step *trace.Step) {
 			had, has := hasWord(c.Old, tr.value), hasWord(c.New, tr.value)
 			switch short := len(c.Old) <= mostChange; {
 			case has && !had && c.Old != "" && short:
-				add(step.Node, c.New, fmt.Sprintf("keeps %s in %s, in place of %s", tr.value, c.Path, c.Old))
+				add(step.Node, c.New, fmt.Sprintf("stores %s in %s, replacing %s", tr.value, c.Path, c.Old))
 			case has && !had:
-				add(step.Node, c.New, fmt.Sprintf("keeps %s in %s", tr.value, c.Path))
+				add(step.Node, c.New, fmt.Sprintf("stores %s in %s", tr.value, c.Path))
 			case had && !has && step.Kind == sim.KindBoot:
-				add(step.Node, c.Old, fmt.Sprintf("has lost %s in %s", tr.value, c.Path))
+				add(step.Node, c.Old, fmt.Sprintf("has lost %s from %s", tr.value, c.Path))
 			}
 		}
 	}
@@ -234,7 +234,7 @@ func (s *story) startTrails(t *trace.Reader) error {
 			if err != nil {
 				return err
 			}
-			number, _ := operationText(step.Text)
+			number, _ := step.Operation()
 			words = append(words, number)
 		}
 	}
@@ -273,7 +273,7 @@ func (s *story) evidence() (list []*trail) {
 		default:
 			list = append(list, tr)
 			for _, t := range tr.steps {
-				if number, _ := operationText(t.Text); t.Kind == sim.KindInvoke {
+				if number, _ := t.Operation(); t.Kind == sim.KindInvoke {
 					asks[number] = true
 				}
 			}

@@ -44,11 +44,11 @@ func TestTrailWithoutFacts(t *testing.T) {
 	copied.Logs = []trace.Log{{Node: 2, Text: "got v7"}}
 	lost := again(1)
 	lost.Changes = []trace.Change{{Path: "values[x]", Old: "v7"}}
-	require.Equal(t, `c1 asks for put v7 (#0).
-n1 gets put v7 from c1, and keeps v7 in values[x], in place of v6.
-n2 gets copy v7 from n1, and logs got v7.
-n1 crashes, and at 0.005s it starts again, incarnation 2.
-n1 has lost v7 in values[x].
+	require.Equal(t, `c1 invokes put v7 (#0).
+n1 receives put v7 from c1, and stores v7 in values[x], replacing v6.
+n2 receives copy v7 from n1, and logs got v7.
+n1 crashes, and at 0.005s it restarts as incarnation 2.
+n1 has lost v7 from values[x].
 `, told(t, "v7", step(sim.KindInvoke, 3, "#0 put v7"), put, copied, step(sim.KindCrash, 1, ""), lost))
 	require.Empty(t, told(t, "v", put), "a part of a word is no value")
 	require.Empty(t, told(t, "v7", deliver(1, 2, 0, "All{v5 v6 v7 v8}")), "nor is it told of where it is one of many")

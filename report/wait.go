@@ -37,22 +37,22 @@ func (s *story) unanswered() (list []Sentence) {
 			more++
 			continue
 		}
-		number, _ := operationText(t.Text)
-		text := fmt.Sprintf("%s waits from %s to the end for %s (%s)", s.name(t.Node), t.At, brief(t.say, mostText), number)
+		number, _ := t.Operation()
+		text := fmt.Sprintf("%s waits from %s until the end of the run for %s (%s)", s.name(t.Node), t.At, brief(t.say, mostText), number)
 		if in := s.asked[t.Node]; in.N > t.N {
 			s.central[in.Node] = true
-			text += fmt.Sprintf("; the last that it asked is %s, at %s", s.name(in.Node), in.At)
+			text += fmt.Sprintf("; its last request went to %s at %s", s.name(in.Node), in.At)
 			if in.Kind == sim.KindDrop {
-				text += ", and that was lost"
+				text += " and was lost"
 			}
 		}
 		if in := s.heard[t.Node]; in.N > t.N {
-			text += fmt.Sprintf("; the last that it heard is %s from %s, at %s", brief(in.Text, mostText), s.name(in.Peer), in.At)
+			text += fmt.Sprintf("; it last received %s from %s at %s", brief(in.Text, mostText), s.name(in.Peer), in.At)
 		}
 		list = append(list, Sentence{Text: text + "."})
 	}
 	if more > 0 {
-		list = append(list, Sentence{Text: fmt.Sprintf("So do %d more operations.", more)})
+		list = append(list, Sentence{Text: fmt.Sprintf("Another %d operations are also pending.", more)})
 	}
 	return list
 }
@@ -64,17 +64,17 @@ func (s *story) stands() (list []Sentence) {
 		text := s.name(id)
 		switch down, paused := s.open["crash "+fmt.Sprint(id)], s.open["pause "+fmt.Sprint(id)]; {
 		case len(down) > 0:
-			text += fmt.Sprintf(" is down since %s", down[len(down)-1].At)
+			text += fmt.Sprintf(" has been down since %s", down[len(down)-1].At)
 		case len(paused) > 0:
-			text += fmt.Sprintf(" stands still since %s", paused[len(paused)-1].At)
+			text += fmt.Sprintf(" has been paused since %s", paused[len(paused)-1].At)
 		default:
-			text += " is up to the end"
+			text += " is up at the end of the run"
 		}
 		if t := s.said[id]; t != nil {
-			text += fmt.Sprintf("; the last that it said, at %s: it %s", t.At, brief(t.say, mostText))
+			text += fmt.Sprintf("; its last event, at %s: it %s", t.At, brief(t.say, mostText))
 		}
 		if in := s.heard[id]; in.N > 0 {
-			text += fmt.Sprintf("; the last that it heard, at %s: %s from %s", in.At, brief(in.Text, mostText), s.name(in.Peer))
+			text += fmt.Sprintf("; its last message received, at %s: %s from %s", in.At, brief(in.Text, mostText), s.name(in.Peer))
 		}
 		list = append(list, Sentence{Text: text + "."})
 	}

@@ -33,14 +33,14 @@ func TestCheck(t *testing.T) {
 		edit func(p *nemesis.Plan)
 		want string
 	}{
-		{"raft/kv", func(p *nemesis.Plan) { p.Ops[3].Kind = "push" }, `ops[3].kind: raft/kv has no operation "push"; there are read, get, put, append, cas, delete`},
+		{"raft/kv", func(p *nemesis.Plan) { p.Ops[3].Kind = "push" }, `ops[3].kind: raft/kv has no operation "push"; choose from read, get, put, append, cas, delete`},
 		{"raft/kv", func(p *nemesis.Plan) { p.Nodes = 65 }, "nodes: a group has 64 members at most, not 65"},
 		{"raft/election", func(p *nemesis.Plan) { p.Nodes = 900_000 }, "nodes: a group has 64 members at most, not 900000"},
 		{"raft/kv", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:1], leader("leeder")) },
-			`faults[1].fault.role: nobody is ever "leeder" in raft/kv; there are "leader", "voter", "committer"`},
+			`faults[1].fault.role: no node ever has the role "leeder" in raft/kv; choose from "leader", "voter", "committer"`},
 		{"raft/kv", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:0], leader("next leader"), leader("voter")) }, ""},
 		{"disk/wal", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:0], leader("leader")) },
-			`faults[0].fault.role: nobody is ever "leader" in disk/wal; there are none`},
+			`faults[0].fault.role: no node ever has the role "leader" in disk/wal; the scenario declares none`},
 		{"disk/wal", func(p *nemesis.Plan) { p.Nodes = 2 }, "nodes: a journal is on one node, not on 2; its scenario has no cluster"},
 		{"raft/log", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "read", Arg: "abc"}} }, `ops[0].arg: "abc" of read is not an offset from 0 on`},
 		{"raft/log", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "append", Value: ""}} }, `ops[0].value: "" is no record; write one such as v17, each once`},
@@ -56,10 +56,10 @@ func TestCheck(t *testing.T) {
 		{"arithmetic/arrival", func(p *nemesis.Plan) { p.Nodes = 65 }, ""},
 		{"raft/kv", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:0], waits("Voted"), waits("Applied")) }, ""},
 		{"raft/election", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:1], waits("Vooted")) },
-			`faults[1].on.fact: no server of raft/election states "Vooted"; there are "Appended", "Applied", "BecameCandidate", ` +
+			`faults[1].on.fact: no server of raft/election emits "Vooted"; choose from "Appended", "Applied", "BecameCandidate", ` +
 				`"BecameFollower", "BecameLeader", "BecamePreCandidate", "Committed", "Recovered", "SteppedDown", "Stopped", "Truncated", "Voted"`},
 		{"disk/naive-wipe", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:0], waits("JournalSaw")) }, // by clients
-			`faults[0].on.fact: no server of disk/naive-wipe states "JournalSaw"; there are "JournalOpened"`},
+			`faults[0].on.fact: no server of disk/naive-wipe emits "JournalSaw"; choose from "JournalOpened"`},
 		{"disk/wal", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "post"}} }, `ops[0].value: missing; it is what the record says`},
 	} {
 		s, err := r.Find(c.name)

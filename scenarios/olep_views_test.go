@@ -58,7 +58,7 @@ func TestViewsOfRecordings(t *testing.T) {
 
 		h.DeepHash++
 		_, err = s.ReplayViews(&h, p, scenarios.Options{})
-		require.ErrorContains(t, err, "this build does not repeat the run")
+		require.ErrorContains(t, err, "this build does not reproduce the run")
 	}
 }
 
@@ -66,5 +66,5 @@ func TestScenariosWithoutViews(t *testing.T) {
 	s, err := scenarios.Catalogue().Find("olep/dual-writes")
 	require.NoError(t, err)
 	_, _, err = s.WithViews(s.Plan(1), scenarios.Options{})
-	require.EqualError(t, err, "olep/dual-writes has no views: no node of it derives a state from a log")
+	require.EqualError(t, err, "olep/dual-writes has no views: none of its nodes derives state from a log")
 }

@@ -460,7 +460,7 @@ func TestTheStepBudgetEndsARun(t *testing.T) {
 	assert.False(t, w.RunUntil(at(time.Second)))
 	require.NotNil(t, w.Violation())
 	assert.Equal(t, sim.PropertyStepBudget, w.Violation().Property)
-	assert.Equal(t, "1000 steps by 0.000s; n1 took the last", w.Violation().Detail)
+	assert.Equal(t, "1000 steps by 0.000s; the last one ran on n1", w.Violation().Detail)
 }
 
 // The first violation stops the run at its exact step: what the handler does

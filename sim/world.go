@@ -169,7 +169,7 @@ func (w *World) loop(until clock.Time, limit uint64) {
 		}
 	}
 	if !w.stopped && w.steps >= w.config.MaxSteps {
-		w.Fail(PropertyStepBudget, fmt.Sprintf("%d steps by %s; %s took the last", w.steps, w.now, w.running.id))
+		w.Fail(PropertyStepBudget, fmt.Sprintf("%d steps by %s; the last one ran on %s", w.steps, w.now, w.running.id))
 	}
 }
 

@@ -228,10 +228,10 @@ func (o *outside) refused(t *testing.T) {
 		{"-seedbed.step=ten", `-seedbed.step="ten": want a positive step number`},
 		{"SEEDBED_SHRINK=all", `SEEDBED_SHRINK="all": want a number of runs, or 0`},
 		{"-seedbed.shrink=-1", `-seedbed.shrink="-1": want a number of runs, or 0`},
-		{"SEEDBED_REPLAY=kept", `kept: there is no plan, which is a file *.json, in this folder`},
+		{"SEEDBED_REPLAY=kept", `kept: the directory contains no plans (*.json)`},
 		{"SEEDBED_STEP=10", `a step applies to a single run: give it with a seed or a plan, not with the seeds 1-200`},
 		{"SEEDBED_REPLAY=nowhere.json", `open nowhere.json: no such file or directory; paths are relative to the test's directory`},
-		{"-seedbed.replay=broken.json", `broken.json: line 1: it ends too early`},
+		{"-seedbed.replay=broken.json", `broken.json: line 1: unexpected end of input`},
 		{"SEEDBED_REPLAY=" + o.plan, o.plan + ` is a plan of toy/wrong, not of toy/good; use -run to select its test`},
 	} {
 		out, ok := o.test(t, "TestGood", c.setting)
@@ -364,8 +364,8 @@ func (o *outside) corpus(t *testing.T) {
 	require.True(t, ok, out)
 	require.NotContains(t, out, "--- PASS: TestGood/")
 	require.Contains(t, out, "toy/good: 2 plans in testdata/seedbed/TestGood")
-	require.Equal(t, 1, strings.Count(out, "made by another build"), out)
-	require.Regexp(t, `warning: testdata/seedbed/TestGood/b.json: made by another build, example.com/other; `, out)
+	require.Equal(t, 1, strings.Count(out, "written by a different build"), out)
+	require.Regexp(t, `warning: testdata/seedbed/TestGood/b.json: written by a different build \(example.com/other\); `, out)
 	out, ok = o.test(t, "TestGood", "SEEDBED_SEED=4")
 	require.True(t, ok, out)
 	require.NotContains(t, out, "plans of", "one run is one run")
@@ -376,7 +376,7 @@ func (o *outside) corpus(t *testing.T) {
 	write("TestGood/.e.json", []byte("{"))
 	out, ok = o.test(t, "TestGood", "SEEDBED_SEEDS=1-4")
 	require.False(t, ok, out)
-	require.Contains(t, out, "testdata/seedbed/TestGood/c.json: line 1: it ends too early\n")
+	require.Contains(t, out, "testdata/seedbed/TestGood/c.json: line 1: unexpected end of input\n")
 	require.Contains(t, out, "testdata/seedbed/TestGood/d.json is a plan of toy/wrong, not of toy/good; ")
 	require.NotContains(t, out, ".e.json")
 	require.NoError(t, os.RemoveAll(filepath.Join(o.dir, "testdata")))
@@ -409,7 +409,7 @@ func (o *outside) determinism(t *testing.T) {
 
 	out, ok = o.test(t, "TestUnsteady", "SEEDBED_SEED=2", "SEEDBED_STEP=30")
 	require.False(t, ok, out)
-	require.Regexp(t, `--- DETERMINISM: toy/unsteady  seed=2  step \d+ differs: \d+ .*; and again: `, out)
+	require.Regexp(t, `--- DETERMINISM: toy/unsteady  seed=2  step \d+ differs: \d+ .*; in the second run: `, out)
 	require.Regexp(t, `again: SEEDBED_SEED=2 SEEDBED_STEP=30 go test example.com/module -run '\^TestUnsteady\$' -v`, out)
 
 	for _, setting := range []string{"SEEDBED_SEEDS=1-5", "SEEDBED_SEED=5", "SEEDBED_REPLAY=good.json"} {
@@ -431,12 +431,12 @@ func (o *outside) determinism(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "b.json"), []byte("{"), 0o666))
 	out, ok = o.test(t, "TestMessages", "SEEDBED_SEEDS=1-2")
 	require.False(t, ok, out)
-	require.Contains(t, out, "b.json: line 1: it ends too early")
+	require.Contains(t, out, "b.json: line 1: unexpected end of input")
 	require.NoError(t, os.RemoveAll(filepath.Join(o.dir, "testdata")))
 
 	out, ok = o.test(t, "TestMessagesAreChanged", "SEEDBED_SEEDS=3-5")
 	require.False(t, ok, out)
-	require.Regexp(t, `toy/changed seed=3: a message was changed after Send, or by its receiver: step \d+ differs: \d+ \S+ n2 deliver n1 \[1\]; and again: .* n1 \[0\]\n`, out)
+	require.Regexp(t, `toy/changed seed=3: a message was changed after Send, or by its receiver: step \d+ differs: \d+ \S+ n2 deliver n1 \[1\]; in the second run: .* n1 \[0\]\n`, out)
 	require.Contains(t, out, "again: SEEDBED_SEED=3 go test example.com/module -run '^TestMessagesAreChanged$' -v")
 }
 

@@ -220,9 +220,9 @@ func (t *Reader) block(frame int, offset int64, tag byte, limit uint32) ([]byte,
 	raw, stored := binary.LittleEndian.Uint32(head[1:]), binary.LittleEndian.Uint32(head[5:])
 	switch {
 	case head[0] != tag:
-		return corrupt(fmt.Sprintf("a block of kind %q where %q is due", head[0], tag))
+		return corrupt(fmt.Sprintf("a block of kind %q where %q was expected", head[0], tag))
 	case raw > limit || stored > limit+limit/8:
-		return corrupt("a block beyond the largest size")
+		return corrupt("a block exceeds the maximum size")
 	case int64(stored) > room:
 		return corrupt("a block that runs past the end")
 	}
@@ -238,7 +238,7 @@ func (t *Reader) block(frame int, offset int64, tag byte, limit uint32) ([]byte,
 		return corrupt(err.Error())
 	}
 	if len(out) != int(raw) {
-		return corrupt(fmt.Sprintf("a block of %d bytes where %d are due", len(out), raw))
+		return corrupt(fmt.Sprintf("a block of %d bytes where %d were expected", len(out), raw))
 	}
 	return out, nil
 }

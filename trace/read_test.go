@@ -203,8 +203,8 @@ func (failing) Write([]byte) (int, error)         { return 0, sim.ErrIO }
 func TestWriterRefuses(t *testing.T) {
 	long := string(make([]byte, trace.MaxText+1))
 	for want, steps := range map[string][]trace.Step{
-		"trace: step 0 where step 1 is due": {{}},
-		"trace: step 9 where step 8 is due": {{Step: sim.Step{N: 7}}, {Step: sim.Step{N: 9}}},
+		"trace: step 0 where step 1 was expected": {{}},
+		"trace: step 9 where step 8 was expected": {{Step: sim.Step{N: 7}}, {Step: sim.Step{N: 9}}},
 		"trace: step 2 at 0.000000004s is before its predecessor at 0.000000005s": {
 			{Step: sim.Step{N: 1, At: 5}}, {Step: sim.Step{N: 2, At: 4}}},
 		"trace: step 1 has a text of 1025 bytes, more than 1024": {{Step: sim.Step{N: 1}, Text: long}},

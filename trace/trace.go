@@ -81,7 +81,7 @@ type Outcome struct {
 
 // Violated reports whether the run violates its property: it does not where the check is undecided.
 func (o *Outcome) Violated() bool {
-	return o.Property != "" && !strings.HasPrefix(o.Verdict, "unknown ")
+	return o.Property != "" && !strings.HasPrefix(o.Verdict, unknownPrefix)
 }
 
 // Build names the program that made a run. A seed means the same run only under the same build.
@@ -132,8 +132,8 @@ func (h *Header) Name(id sim.NodeID) string {
 // Errors of opening and reading a file.
 var (
 	ErrNotTrace  = errors.New("not a seedbed trace")
-	ErrTruncated = errors.New("trace is truncated: it has no end, the recording did not finish or the copy is partial")
-	ErrVersion   = errors.New("trace of another format")
+	ErrTruncated = errors.New("trace is truncated: the recording did not finish, or the copy is incomplete")
+	ErrVersion   = errors.New("unsupported trace format")
 )
 
 var errClosed = errors.New("trace: write after Close")

@@ -91,7 +91,7 @@ func (w *Words) Check() error {
 		switch l.Do {
 		case "append", "commit", "sync", "truncate", "trim", "forget", "read":
 		default:
-			return fmt.Errorf("%q is nothing that can be done to a log", l.Do)
+			return fmt.Errorf("%q is not a log operation; want append, commit, sync, truncate, trim, forget or read", l.Do)
 		}
 		all = append(all, l.Match)
 	}

@@ -95,7 +95,7 @@ func (t *Writer) step(s *sim.Step, text *phrase) {
 	case t.err != nil:
 		return
 	case t.next != 0 && s.N != t.next, s.N == 0:
-		t.err = fmt.Errorf("trace: step %d where step %d is due", s.N, max(t.next, 1))
+		t.err = fmt.Errorf("trace: step %d where step %d was expected", s.N, max(t.next, 1))
 		return
 	case t.next != 0 && s.At < f.at:
 		t.err = fmt.Errorf("trace: step %d at %s is before its predecessor at %s", s.N, s.At.Exact(), f.at.Exact())

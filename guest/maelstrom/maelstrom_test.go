@@ -75,12 +75,12 @@ func TestRightNodesAreNotAccused(t *testing.T) {
 func TestWrongNodesAreFound(t *testing.T) {
 	const seeds = 30
 	for _, test := range []struct{ workload, mistake, property, detail string }{
-		{"broadcast", "hasty", "broadcast keeps its promise", "which no later read has"},
+		{"broadcast", "hasty", "broadcast keeps its promise", "which no later read contains"},
 		{"echo", "deaf", "echo keeps its promise", `and gets "what?"`},
-		{"g-counter", "early", "g-counter keeps its promise", "is no sum of what was added"},
-		{"g-set", "hasty", "g-set keeps its promise", "which no later read has"},
+		{"g-counter", "early", "g-counter keeps its promise", "is not a possible total"},
+		{"g-set", "hasty", "g-set keeps its promise", "which no later read contains"},
 		{"kafka", "torn", "kafka keeps its promise", "lost write"},
-		{"lin-kv", "stale", "lin-kv keeps its promise", "has no place"},
+		{"lin-kv", "stale", "lin-kv keeps its promise", "which no linearization allows"},
 		{"txn-list-append", "torn", "txn-list-append keeps its promise", "G"},
 		{"txn-rw-register", "torn", "txn-rw-register keeps its promise", "G"},
 		{"unique-ids", "alike", "unique-ids keeps its promise", "which c"},

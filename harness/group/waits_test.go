@@ -36,13 +36,13 @@ func TestWhatNobodyLeadsFor(t *testing.T) {
 	crash := nemesis.Event{At: 2 * time.Second, Until: 2100 * time.Millisecond, Fault: nemesis.Crash{Target: node(1)}}
 	r := s.Run(s.Calm(3, crash), harness.Options{})
 	require.Equal(t, `eventually "all follow one leader"`, r.Property)
-	require.Equal(t, "after 8.15s without progress, 8.15s after everything was healed (Progress.Budget is 8.17s): nobody leads, n1 follows nobody "+
+	require.Equal(t, "after 8.15s without progress, 8.15s after all faults healed (Progress.Budget is 8.17s): nobody leads, n1 follows nobody "+
 		"in term 1, n2 follows n1 in term 1, which is in term 1 and does not lead, n3 follows n1 in term 1, which is in term 1 and does not lead", r.Detail)
 
 	p := s.Calm(5, ever(2*time.Second, nemesis.Crash{Target: node(1)}), ever(2*time.Second, nemesis.Isolate{Target: node(5)}))
 	p.Core = []sim.NodeID{2, 3, 4}
 	r = s.Run(p, harness.Options{})
-	require.Equal(t, "after 8.55s without progress, 8.55s after everything was healed (Progress.Budget is 8.55s): nobody leads, n2 follows n1 in term 1, "+
+	require.Equal(t, "after 8.55s without progress, 8.55s after all faults healed (Progress.Budget is 8.55s): nobody leads, n2 follows n1 in term 1, "+
 		"which is down, n3 follows n1 in term 1, which is down, n4 follows n1 in term 1, which is down", r.Detail)
 }
 
@@ -61,7 +61,7 @@ func TestWhatOperationsWaitFor(t *testing.T) {
 	r := s.Run(p, harness.Options{})
 	require.Equal(t, `eventually "operations in the quiet tail succeed"`, r.Property)
 	require.Contains(t, r.Detail,
-		`append(a, "t2.6;") of c2 is open since 9.000s; append(a, "t1.6;") of c1 is open since 9.000s; nobody leads`)
+		`c2's append(a, "t2.6;") has been pending since 9.000s; c1's append(a, "t1.6;") has been pending since 9.000s; nobody leads`)
 }
 
 // A quorum is enough, whatever the others suffer for ever.

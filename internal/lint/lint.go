@@ -119,7 +119,7 @@ func load(dir string, patterns []string) ([]*packages.Package, error) {
 	case n > 0:
 		return nil, errors.New(strings.Join(problems, "\n"))
 	case files == 0:
-		return nil, fmt.Errorf("no Go file to judge in %q", patterns)
+		return nil, fmt.Errorf("no Go files to check in %q", patterns)
 	}
 	return pkgs, nil
 }
@@ -238,7 +238,7 @@ func excuse(found []Finding, marks []*mark) []Finding {
 	})
 	for _, m := range marks {
 		if !m.used {
-			kept = append(kept, Finding{m.pos, markRule, fmt.Sprintf("mark lets nothing through: no %s here", m.rule)})
+			kept = append(kept, Finding{m.pos, markRule, fmt.Sprintf("mark suppresses nothing: no %s here", m.rule)})
 		}
 	}
 	return kept

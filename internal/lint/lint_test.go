@@ -136,13 +136,13 @@ func TestOutsideModule(t *testing.T) {
 
 	findings, err := Check(dir, "./...")
 	require.NoError(t, err)
-	const sorted = "it walks the map in random order; use slices.Sorted(maps.Keys(m)) of the standard library"
+	const sorted = "it iterates over the map in random order; use slices.Sorted(maps.Keys(m)) of the standard library"
 	assert.Equal(t, []string{
 		"a/a.go:10:7: map-order: maps.Keys: " + sorted,
 		"a/a.go:11:7: map-order: maps.Values: " + sorted,
 		"a/a.go:12:7: map-order: maps.DeleteFunc: " + sorted,
 		"a/a.go:13:7: map-order: maps.EqualFunc: " + sorted,
-		"b/b.go:5:20: wall-clock: time.Now: it follows the machine's clock; use the node's own time and timers",
+		"b/b.go:5:20: wall-clock: time.Now: it uses the wall clock; use the node's own time and timers",
 	}, texts(findings))
 
 	inside, err := Check(filepath.Join(dir, "b"))
@@ -190,8 +190,8 @@ func TestCannotJudge(t *testing.T) {
 		"broken import":   {map[string]string{"a.go": "package a\n\nimport _ \"example.com/model/b\"\n", "b/b.go": "package b\n\nvar x int = \"\"\n"}, ".", []string{"b.go:3"}},
 		"unknown import":  {map[string]string{"a.go": "package a\n\nimport _ \"example.com/model/none\"\n"}, ".", []string{"example.com/model/none"}},
 		"no such package": {map[string]string{"a.go": "package a\n"}, "./none", []string{"none"}},
-		"nothing matched": {map[string]string{"a.go": "package a\n", "docs/a.md": ""}, "./docs/...", []string{`no Go file to judge in ["./docs/..."]`}},
-		"only tests":      {map[string]string{"a_test.go": "package a\n"}, "./...", []string{"no Go file to judge"}},
+		"nothing matched": {map[string]string{"a.go": "package a\n", "docs/a.md": ""}, "./docs/...", []string{`no Go files to check in ["./docs/..."]`}},
+		"only tests":      {map[string]string{"a_test.go": "package a\n"}, "./...", []string{"no Go files to check"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.files["go.mod"] = mod

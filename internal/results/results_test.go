@@ -79,7 +79,7 @@ func TestBadResults(t *testing.T) {
 		{`"parts":`, `"sweeps":[{"seeds":"1-3","parts":4}],"parts":`, "sweeps: 3 seeds cannot be split into 4 parts"},
 		{`"parts":`, `"sweeps":[{"parts":1}],"parts":`, "sweeps: seeds \"\": a seed is missing"},
 		{"raft/deposed", "raft/disposed", `unknown scenario "raft/disposed"`},
-		{`"quantifier":"always"`, `"quantifier":"mostly"`, `a property has no quantifier "mostly"`},
+		{`"quantifier":"always"`, `"quantifier":"mostly"`, `a property has the unknown quantifier "mostly"`},
 	} {
 		bad := strings.Replace(string(data), c.old, c.new, 1)
 		require.NotEqual(t, string(data), bad, c.old)

@@ -54,7 +54,7 @@ func TestALostDiskIsNoticed(t *testing.T) {
 	require.NoError(t, os.RemoveAll(filepath.Join(c.folder, "n1")))
 	require.NoError(t, c.startMembers())
 	require.NoError(t, c.readAllKeys(t.Context(), []string{"colour"}))
-	assert.ErrorContains(t, c.checkHistory(), "get colour → absent of n2 has no place")
+	assert.ErrorContains(t, c.checkHistory(), "n2's get colour returned absent, which no linearization allows")
 }
 
 // A process ends when it is to send what it does not know.

@@ -57,20 +57,20 @@ function apply(runs, active, address) {
 	const {run, view, search, panel} = active(), last = run.first + run.indexed - 1;
 	search.look(said.get("search") ?? "");
 	const kind = said.get("kind") ?? "", node = Number(said.get("node") ?? 0);
-	if (kind !== "" && !kinds.includes(kind.split(" ")[0])) wrong.push(`#kind=${kind} is no kind of step`);
-	else if (node !== 0 && !run.byID.has(node)) wrong.push(`#node=${said.get("node")} is no node's number`);
+	if (kind !== "" && !kinds.includes(kind.split(" ")[0])) wrong.push(`#kind=${kind} is not a kind of step`);
+	else if (node !== 0 && !run.byID.has(node)) wrong.push(`#node=${said.get("node")} is not a node number`);
 	else view.filter(kind, node);
-	if (said.has("tab") && !panel.open(said.get("tab"))) wrong.push(`#tab=${said.get("tab")} is no tab`);
+	if (said.has("tab") && !panel.open(said.get("tab"))) wrong.push(`#tab=${said.get("tab")} is not a tab`);
 	const [a, b] = (said.get("view") ?? "").split("..");
 	if (said.has("view")) {
 		const steps = /^-?\d+$/.test(a) && /^-?\d+$/.test(b), ends = [a, b ?? ""].map(text => steps ? Number(text) - run.first : /^-/.test(text) ? -duration(text.slice(1)) : duration(text));
 		if (ends[0] < ends[1] && Number.isFinite(ends[1])) {
 			view.setAxis(steps ? "steps" : "time");
 			view.look(...ends);
-		} else wrong.push(`#view=${said.get("view")} is nothing to look at: write 1.5s..2s, or 100..200 for steps`);
+		} else wrong.push(`#view=${said.get("view")} is not a valid range: write 1.5s..2s, or 100..200 for steps`);
 	}
 	const step = said.get("step");
-	if (step !== null && (!/^\d+$/.test(step) || step < run.first || step > last)) wrong.push(`#step=${step} is not here: there are the steps ${grouped(run.first)} to ${grouped(last)}`);
+	if (step !== null && (!/^\d+$/.test(step) || step < run.first || step > last)) wrong.push(`#step=${step} is out of range: this page has steps ${grouped(run.first)} to ${grouped(last)}`);
 	else if (step !== null) {
 		view.select(Number(step) - run.first, false);
 		if (!said.has("view")) view.around(view.selected);

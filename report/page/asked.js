@@ -11,10 +11,10 @@ export class Asked {
 			const text = given.get(name);
 			if (text === null) continue;
 			if (/^[1-9]\d{0,14}$/.test(text)) this[name] = Number(text);
-			else this.wrong ||= `?${name}=${text} is no step`;
+			else this.wrong ||= `?${name}=${text} is not a step number`;
 		}
 		if (this.from > this.to) {
-			this.wrong ||= `?from=${this.from} is behind to=${this.to}`;
+			this.wrong ||= `?from=${this.from} is after to=${this.to}`;
 			this.from = this.to = undefined;
 		}
 	}
@@ -24,7 +24,7 @@ export class Asked {
 		let wrong = this.wrong;
 		if (Math.max(this.from ?? 0, this.to ?? 0) > last) wrong ||= `There is no step ${grouped(Math.max(this.from ?? 0, this.to ?? 0))}`;
 		const right = first < last ? `?from=${first}&to=${last}` : `?from=${first}`;
-		return wrong && shown(`${wrong}: this run has the steps ${grouped(first)} to ${grouped(last)}, so write ${right} or a part of it.`, 400);
+		return wrong && shown(`${wrong}: this run has steps ${grouped(first)} to ${grouped(last)}, so write ${right} or a part of it.`, 400);
 	}
 
 	// ends are the first and the last of the steps, of those that are loaded; undefined if all of them were asked for.

@@ -82,7 +82,7 @@ function curves(run, trace, p) {
 		}
 		const per = `of ${(size / 1e9).toPrecision(2)} s each`;
 		list.push({
-			title: `operations that ended, by outcome, ${per}`, unit: "operations", x: middle,
+			title: `completed operations, by outcome, ${per}`, unit: "operations", x: middle,
 			words: `${count(done.length, "operation")} ended.`,
 			series: [
 				{name: "ok", y: by.ok, colour: p.green}, {name: "fail", y: by.fail, colour: p.vermillion, dash: [6, 3]},
@@ -92,8 +92,8 @@ function curves(run, trace, p) {
 		took.forEach(t => t.sort((a, b) => a - b));
 		const quantile = q => took.map(t => t.length > 0 ? t[Math.ceil(q * t.length) - 1] : null); // the least with a share of q not above it
 		list.push({
-			title: "latency of operations that succeeded, by when they ended", unit: "ms", x: middle,
-			words: "Median, 95th and 99th percentile, and maximum, of each stretch of time.",
+			title: "latency of successful operations, by completion time", unit: "ms", x: middle,
+			words: "Median, 95th and 99th percentile, and maximum, of each interval.",
 			series: [
 				{name: "median", y: quantile(0.5), colour: p.blue}, {name: "95 %", y: quantile(0.95), colour: p.orange, dash: [6, 3]},
 				{name: "99 %", y: quantile(0.99), colour: p.purple, dash: [8, 3, 2, 3]}, {name: "longest", y: quantile(1), colour: p.vermillion, dash: [2, 3]},
@@ -109,7 +109,7 @@ function curves(run, trace, p) {
 			return operations > 0 ? messages / operations : null;
 		});
 		list.push({
-			title: "messages for each operation, so far", unit: "messages", x: middle, words: "Messages that arrived or were lost, by operations that ended.",
+			title: "messages per operation, cumulative", unit: "messages", x: middle, words: "Messages delivered or lost, divided by completed operations.",
 			series: [{name: "messages", y: mean, colour: p.purple}],
 		});
 	}

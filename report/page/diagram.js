@@ -163,7 +163,7 @@ class Diagram {
 		data.flights = this.flights.length;
 		data.from = view.from;
 		data.to = view.to;
-		this.canvas.setAttribute("aria-label", `Space-time diagram: ${run.order.length} nodes, steps ${this.from + run.first} to ${this.to + run.first - 1} in sight`);
+		this.canvas.setAttribute("aria-label", `Space-time diagram: ${run.order.length} nodes, steps ${this.from + run.first} to ${this.to + run.first - 1} in view`);
 	}
 
 	clipped(top, f) {
@@ -780,7 +780,7 @@ class Diagram {
 
 	flight(i) {
 		const {kind, at, sent} = this.run.columns;
-		return kind[i] === K.deliver || kind[i] === K.drop ? `, ${span(at[i] - sent[i])} on its way` : "";
+		return kind[i] === K.deliver || kind[i] === K.drop ? `, ${span(at[i] - sent[i])} in flight` : "";
 	}
 
 	faultAt(x, y) {

@@ -21,7 +21,7 @@ export function origin(view) {
 	const reached = [...first].filter(([p]) => run.places[p].id !== from);
 	return [
 		el("p", {}, el("b", {}, shown(query.value, 80)), " comes from ", el("b", {}, name(from)), ", ", link(start, `${time(at[start])} ${kinds[kind[start]]}`), text ? ` ${shown(text, 160)}` : "", "."),
-		el("p", {}, [carried > 0 ? `${count(carried, "message")} carried it${sums[K.drop] > 0 ? `, and ${grouped(sums[K.drop])} of them ${sums[K.drop] === 1 ? "was" : "were"} lost` : ""}.` : "No message carried it.", others.length > 0 ? `It is in ${others.join(", ")}.` : ""].join(" ")),
+		el("p", {}, [carried > 0 ? `${count(carried, "message")} carried it${sums[K.drop] > 0 ? `, and ${grouped(sums[K.drop])} of them ${sums[K.drop] === 1 ? "was" : "were"} lost` : ""}.` : "No message carried it.", others.length > 0 ? `It appears in ${others.join(", ")}.` : ""].join(" ")),
 		reached.length > 0 ? el("p", {}, "It reached ", ...reached.slice(0, 12).flatMap(([p, i], n) => [n > 0 ? ", " : "", `${shown(run.places[p].name, 40)} at `, link(i, time(at[i]))]), reached.length > 12 ? ` and ${count(reached.length - 12, "other")}` : "", ".") : null,
 	].filter(e => e !== null);
 }

@@ -107,7 +107,7 @@ export function mount(root, trace, view) {
 		c.textBaseline = "middle";
 		c.fillText("whole run", 12, h / 2);
 		canvas.setAttribute("aria-valuenow", Math.round(100 * Math.min(1, Math.max(0, ((view.from + view.to) / 2 - low) / (high - low)))));
-		canvas.setAttribute("aria-valuetext", `${grouped(view.index(view.to) - view.index(view.from))} of ${grouped(run.length)} steps in sight`);
+		canvas.setAttribute("aria-valuetext", `${grouped(view.index(view.to) - view.index(view.from))} of ${grouped(run.length)} steps in view`);
 	};
 	const dirty = () => {
 		if (due) return;

@@ -13,7 +13,7 @@ export function makeRoom() {
 		for (const e of [second, ...second.querySelectorAll("[id]")]) e.id += "2";
 		first.after(second);
 	}
-	for (const suffix of ["", "2"]) document.getElementById("stage" + suffix).before(el("button", {type: "button", class: "caption", id: "caption" + suffix, title: "what is below is about this run (x)"}));
+	for (const suffix of ["", "2"]) document.getElementById("stage" + suffix).before(el("button", {type: "button", class: "caption", id: "caption" + suffix, title: "show this run in the panels below (x)"}));
 }
 
 // pair joins two runs, and returns which is active.
@@ -122,10 +122,10 @@ export function mount(root, trace, view) {
 			...(s.changes ?? []).slice(0, 6).map(text => el("small", {class: "change"}, shown(text, 160))));
 	};
 	const named = sides.map(s => shown(s.label, 60));
-	root.append(el("h2", {}, apart.length > 0 ? `The runs come apart at ${time(apart[0].at_ns)}, on ${shown(apart[0].name, 60)}` : "No step differs, as far as both runs go"));
-	if (about.missing) root.append(...about.missing.map(f => el("p", {}, `left out: fault ${f.number}, ${shown(f.fault, 200)}`)));
+	root.append(el("h2", {}, apart.length > 0 ? `The runs diverge at ${time(apart[0].at_ns)}, on ${shown(apart[0].name, 60)}` : "The runs are identical until one ends"));
+	if (about.missing) root.append(...about.missing.map(f => el("p", {}, `omitted: fault ${f.number}, ${shown(f.fault, 200)}`)));
 	root.append(el("dl", {}, ...runs.flatMap(({trace: t}, n) => [el("dt", {}, named[n]), el("dd", {class: t.header.property ? "bad" : "good"}, shown(t.header.verdict || "no verdict", 600))])));
-	if (apart.length > 0) root.append(el("h3", {}, "The first step of each node that differs: so it spread"),
+	if (apart.length > 0) root.append(el("h3", {}, "How the difference spread: each node's first differing step"),
 		el("table", {class: "apart"},
 			el("thead", {}, el("tr", {}, ...["at", "node", ...named].map(text => el("th", {scope: "col"}, text)))),
 			el("tbody", {}, ...apart.map(d => el("tr", {}, el("td", {class: "at"}, time(d.at_ns)), el("th", {scope: "row"}, shown(d.name, 60)), link(d, 0), link(d, 1))))));	if (view.about.commands?.length) root.append(...commands(view.about.commands));

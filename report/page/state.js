@@ -126,11 +126,11 @@ export function mount(root, trace, view) {
 			const of = run.places[p], life = run.lifeAt(p, i), role = run.roleAt(p, i);
 			const list = rows(state.get(p), p === here ? changes : [], find);
 			if (find !== "" && list.length === 0) return null;
-			const summary = el("summary", {}, el("b", {}, shown(of.name, 40)), el("span", {class: "quiet"}, " ", life ? life.state === "up" ? shown(role || "up", 30) : life.state : "not there yet", life && life.life > 1 ? `, incarnation ${life.life}` : ""), p === here ? el("em", {}, " this step") : "");
+			const summary = el("summary", {}, el("b", {}, shown(of.name, 40)), el("span", {class: "quiet"}, " ", life ? life.state === "up" ? shown(role || "up", 30) : life.state : "not started yet", life && life.life > 1 ? `, incarnation ${life.life}` : ""), p === here ? el("em", {}, " this step") : "");
 			const details = el("details", {class: p === here ? "here" : ""}, summary);
 			const fill = () => {
 				if (details.children.length > 1) return;
-				details.append(list.length > 0 ? el("table", {}, el("tbody", {}, ...list.map(row => row()))) : el("p", {class: "quiet"}, "Nothing has changed since it began, or it tells nothing."));
+				details.append(list.length > 0 ? el("table", {}, el("tbody", {}, ...list.map(row => row()))) : el("p", {class: "quiet"}, "Its state has not changed since it started, or is not recorded."));
 			};
 			details.addEventListener("toggle", () => { if (details.open) fill(); });
 			summary.addEventListener("click", () => open.set(p, !details.open));
@@ -139,14 +139,14 @@ export function mount(root, trace, view) {
 		}).filter(e => e !== null);
 		box.replaceChildren(...nodes);
 		const by = run.handler(i), what = changes.length > 0 ? `changed ${count(changes.length, "value")}` : "changed nothing";
-		told.textContent = `After step ${grouped(i + run.first)}, ${by === i ? "which" : `whose handler, step ${grouped(by + run.first)},`} ${what}.` + (find !== "" && nodes.length === 0 ? " No state has that." : "") + (order.length > 400 ? ` 400 of ${grouped(order.length)} nodes.` : "");
+		told.textContent = `After step ${grouped(i + run.first)}, ${by === i ? "which" : `whose handler, step ${grouped(by + run.first)},`} ${what}.` + (find !== "" && nodes.length === 0 ? " No state matches." : "") + (order.length > 400 ? ` 400 of ${grouped(order.length)} nodes.` : "");
 		box.dataset.step = i + run.first;
 	};
 	const show = async () => {
 		const i = view.selected;
 		if (root.hidden || i < 0 || drawn === i) return;
 		await job.start(async (pause, alive) => {
-			const n = i + run.first, then = await states.at(n, pause, part => { told.textContent = `Reading what changed until step ${grouped(n)}: ${Math.round(100 * part)} %`; });
+			const n = i + run.first, then = await states.at(n, pause, part => { told.textContent = `Reading state changes up to step ${grouped(n)}: ${Math.round(100 * part)} %`; });
 			const by = run.handler(i) + run.first, steps = await trace.steps(trace.frameOf(by), pause);
 			if (!alive()) return;
 			drawn = i;

@@ -11,17 +11,17 @@ export function mount(root, trace, view) {
 	const body = el("div", {class: "card"});
 	const button = (text, title, f) => el("button", {type: "button", title, click: f}, text);
 	root.append(el("div", {class: "stepping", role: "group", "aria-label": "stepping"},
-		button("← step", "the step before (,)", () => move(view, -1)),
+		button("← step", "the previous step (,)", () => move(view, -1)),
 		button("step →", "the next step (.)", () => move(view, 1)),
-		button("← node", "the step before of the same node (Shift ,)", () => move(view, -1, true)),
+		button("← node", "the previous step of the same node (Shift ,)", () => move(view, -1, true)),
 		button("node →", "the next step of the same node (Shift .)", () => move(view, 1, true)),
-		button("cause", "to the step that this one came of (c)", () => toCause(view)),
-		button("effect", "to the first step that came of this one (e)", () => toEffect(view)),
+		button("cause", "to the step that caused this one (c)", () => toCause(view)),
+		button("effect", "to the first step caused by this one (e)", () => toEffect(view)),
 	), body);
 	let spoken = -1, lacks = false; // lacks: texts that are to be shown
 	const draw = () => {
 		const i = view.selected;
-		if (i < 0) { body.replaceChildren(el("p", {class: "quiet"}, "No step is chosen yet. Click a mark, or press . and , to step.")); return; }
+		if (i < 0) { body.replaceChildren(el("p", {class: "quiet"}, "No step is selected yet. Click a mark, or press . and , to step.")); return; }
 		const {columns} = run, k = columns.kind[i], texts = view.texts(i), name = id => id === 0 ? "the world" : shown(trace.name(id), 60);
 		const kind = kinds[k] ?? "?", peer = columns.peer[i];
 		const said = texts && k === K.fact ? run.say(texts.text) : "";
@@ -36,7 +36,7 @@ export function mount(root, trace, view) {
 		const packet = k === K.deliver || k === K.drop;
 		if (because >= 0 && by !== i) say("of", link(view, by), columns.peer[by] !== 0 ? ` from ${name(columns.peer[by])}` : "", " ", ...saying(handled?.text ?? "…", 600));
 		else if (because >= 0) say(packet ? "sent by" : "of", link(view, because), packet && columns.sent[i] > columns.at[because] ? `, left ${span(columns.sent[i] - columns.at[because])} after that` : "");
-		if (packet) say("on its way", span(columns.at[i] - columns.sent[i]));
+		if (packet) say("in flight", span(columns.at[i] - columns.sent[i]));
 		const effects = run.effects(i, 9);
 		if (effects.length > 0) say("led to", ...effects.slice(0, 8).flatMap((j, n) => n === 0 ? [link(view, j)] : [", ", link(view, j)]), effects.length > 8 ? ", …" : "");
 		if (columns.packet[i]) say("packet", String(columns.packet[i]) + (run.again[i] ? ", delivered before" : ""));
@@ -53,7 +53,7 @@ export function mount(root, trace, view) {
 			...(texts?.logs?.length ? [el("h3", {}, "logged"), el("ul", {class: "logs"}, ...texts.logs.slice(0, 40).map(l => el("li", {}, el("b", {}, name(l.node)), " ", ...saying(l.text, 1000))))] : []));
 		if (texts && spoken !== i) {
 			spoken = i;
-			const violated = run.violation?.at === i ? " The violation was seen here." : "";
+			const violated = run.violation?.at === i ? " The violation was detected here." : "";
 			live.textContent = `Step ${i + run.first} at ${time(columns.at[i])}: ${name(columns.node[i])}, ${kind}${peer !== 0 ? " from " + name(peer) : ""} ${shown(texts.text, 200)}.${violated} ${count(view.cone.list().length, "step")} in its causal past, ${count(texts.changes.length, "change")}.`;
 		}
 	};

@@ -9,7 +9,7 @@ import {el, time, grouped, count, shown, changeText, narrow} from "./text.js";
 // mount lists the steps that a search has found, or all; of one node and of one kind, if these are chosen.
 export function mount(root, trace, view) {
 	const {run} = view;
-	const choice = el("select", {"aria-label": "steps of: which node", change: () => view.filter(view.kind, Number(choice.value))});
+	const choice = el("select", {"aria-label": "filter steps by node", change: () => view.filter(view.kind, Number(choice.value))});
 	const told = el("span", {class: "quiet", role: "status"}), from = el("div", {class: "origin"});
 	const menu = el("div", {class: "kinds", role: "group", "aria-label": "kinds of steps"}), box = el("div", {class: "listed"});
 	let items = null, made = "", wanted = "", options = 0; // items: indexes; null for all steps
@@ -89,10 +89,10 @@ function choices(view, all) {
 // mountPast lists the causal past of the chosen step, the newest first.
 export function mountPast(root, trace, view) {
 	const {run} = view;
-	const told = el("p", {class: "quiet"}), vector = el("p", {class: "vector", title: "How many steps of each node it knows of: its vector"});
+	const told = el("p", {class: "quiet"}), vector = el("p", {class: "vector", title: "Vector clock: the number of steps of each node in the causal past"});
 	const box = el("input", {type: "checkbox", change: () => { only = box.checked; made = null; list.go(0); }});
 	let only = false, made = null, items = new Uint32Array(0);
-	root.append(el("div", {class: "bar"}, told, el("label", {title: "leaves out timers, syncs and messages that changed nothing"}, box, " only facts, operations, lives")), vector);
+	root.append(el("div", {class: "bar"}, told, el("label", {title: "hides timers, syncs and messages that changed nothing"}, box, " only facts, operations and lifecycle events")), vector);
 	const past = () => {
 		if (made === view.cone) return items;
 		made = view.cone;
@@ -107,7 +107,7 @@ export function mountPast(root, trace, view) {
 		chosen: () => -1,
 	});
 	const tell = () => {
-		if (view.selected < 0) { told.textContent = "No step is chosen."; return; }
+		if (view.selected < 0) { told.textContent = "No step is selected."; return; }
 		const n = past().length, before = view.selected;
 		told.textContent = `${only ? count(n, "such step") : count(n, "step")} of ${grouped(before)} before step ${grouped(view.selected + run.first)} could have influenced it.`;
 		vector.replaceChildren(...run.order.filter(p => view.cone.known[p] > 0).slice(0, 60).map(p => el("span", {}, el("b", {}, shown(run.places[p].name, 20)), " " + grouped(view.cone.known[p]))));

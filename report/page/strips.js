@@ -7,10 +7,10 @@ import {contentsAt} from "./logs.js";
 export function mount(root, trace, view) {
 	const {run} = view;
 	const told = el("p", {class: "quiet"});
-	const earlier = el("button", {type: "button", title: "records before these"}, "← earlier");
-	const later = el("button", {type: "button", title: "records behind these"}, "later →");
+	const earlier = el("button", {type: "button", title: "earlier records"}, "← earlier");
+	const later = el("button", {type: "button", title: "later records"}, "later →");
 	const follow = el("button", {type: "button", "aria-pressed": "true", title: "show the ends of the logs", click: () => { back = 0; draw(); }}, "ends");
-	const box = el("div", {class: "strips", tabindex: 0, role: "region", "aria-label": "logs at the chosen step"});
+	const box = el("div", {class: "strips", tabindex: 0, role: "region", "aria-label": "logs at the selected step"});
 	root.append(el("div", {class: "bar"}, told, el("div", {class: "group"}, earlier, later, follow)), box);
 	let back = 0; // columns that the ends of the logs are away; 0 for the ends
 
@@ -37,8 +37,8 @@ export function mount(root, trace, view) {
 		earlier.disabled = groups.every(g => g.first <= g.least);
 		later.disabled = back === 0;
 		follow.setAttribute("aria-pressed", back === 0);
-		told.textContent = logs.length === 0 ? "Nobody has said anything of a log up to this step."
-			: `At step ${grouped(view.selected + run.first)}. A thick edge is how far a node takes it for committed; a line below, what it has durable; a frame, where logs of one name disagree.${all.has("") ? " Colours are epochs; a record is grey if no fact tells in which one it was written." : ""}`;
+		told.textContent = logs.length === 0 ? "No node has reported a log up to this step."
+			: `At step ${grouped(view.selected + run.first)}. A thick edge marks a node's commit index, an underline its durable records, and a frame the records on which replicas disagree.${all.has("") ? " Colours are epochs; a record is grey if its epoch is unknown." : ""}`;
 		box.replaceChildren(...groups.map(g => table(g, epochs)));
 	}
 
@@ -69,7 +69,7 @@ export function mount(root, trace, view) {
 		if (r && differs) classes.push("differs");
 		const words = r ? `record ${i}${r.epoch === "" ? "" : " of " + shown(r.epoch, 20)}${r.text === "" ? "" : ": " + shown(r.text, 120)}` : i < c.low ? `record ${i} is trimmed` : `no record ${i}`;
 		const e = el("td", {
-			class: classes.join(" "), title: `${words}${i <= c.committed ? ", committed" : ""}${r && i <= c.synced ? ", durable" : ""}${differs && r ? ", and others have another" : ""}`,
+			class: classes.join(" "), title: `${words}${i <= c.committed ? ", committed" : ""}${r && i <= c.synced ? ", durable" : ""}${differs && r ? ", differs on other nodes" : ""}`,
 		}, r ? shown(r.epoch || (r.text.length <= 3 ? r.text : ""), 3) : "");
 		if (r) e.addEventListener("click", () => view.select(r.at));
 		return e;

@@ -8,16 +8,16 @@ import {el, grouped, span, time, shown} from "./text.js";
 export function mount(root, trace, view) {
 	const {run} = view;
 	const button = (text, title, f) => el("button", {type: "button", title, "aria-label": /[a-z]/.test(text) ? undefined : title, click: f}, text);
-	const axis = button("by time", "one step as wide as another, or time to scale (a)", () => view.setAxis(view.axis === "time" ? "steps" : "time"));
-	const fade = button("fade", "fade what is not in the causal past of the chosen step (f)", () => view.fade());
+	const axis = button("by time", "space the diagram by steps or by time (a)", () => view.setAxis(view.axis === "time" ? "steps" : "time"));
+	const fade = button("fade", "fade steps outside the causal past of the selected step (f)", () => view.fade());
 	const told = el("span", {class: "told", "aria-live": "off"});
 	root.append(
 		el("span", {class: "group", role: "group", "aria-label": "zoom"},
 			button("−", "zoom out (−)", () => view.zoom(1 / 1.8)),
 			button("+", "zoom in (+)", () => view.zoom(1.8)),
 			button("whole run", "the whole run (0)", () => view.whole()),
-			button("to the step", "the surroundings of the chosen step (s)", () => { if (view.selected >= 0) view.around(view.selected); })),
-		el("span", {class: "group", role: "group", "aria-label": "what is drawn"}, axis, fade),
+			button("to the step", "zoom to the selected step (s)", () => { if (view.selected >= 0) view.around(view.selected); })),
+		el("span", {class: "group", role: "group", "aria-label": "legend"}, axis, fade),
 		told, elsewhere(trace), legend(trace, view));
 	const tell = () => {
 		const from = view.index(view.from), to = view.index(view.to);
@@ -37,7 +37,7 @@ function elsewhere(trace) {
 	const {file, first, last} = trace, length = last - first + 1;
 	if (first === file.first && last === file.last) return "";
 	const link = (there, query, text) => there ? el("a", {href: query}, text) : el("span", {}, text);
-	return el("span", {class: "elsewhere", title: "what came before is not known here: roles, logs and incarnations begin with what this part tells"},
+	return el("span", {class: "elsewhere", title: "earlier steps are not loaded: roles, logs and incarnations reflect only this part of the run"},
 		link(first > file.first, `?from=${Math.max(file.first, first - length)}&to=${first - 1}`, "← earlier"),
 		` ${grouped(first)} to ${grouped(last)} of ${grouped(file.last)} `,
 		link(last < file.last, `?from=${last + 1}&to=${Math.min(file.last, last + length)}`, "later →"));
@@ -103,12 +103,12 @@ function legend(trace, view) {
 		c.globalAlpha = 0.22;
 		c.fillRect(1, 7, 16, 9);
 	});
-	if (run.violation) picture("violation, and what shows it", (c, p) => {
+	if (run.violation) picture("violation and its witnesses", (c, p) => {
 		violationLine(c, p, 9, 0, 16);
 		violationStar(c, p, 9, 8, 6);
 	});
-	if (view.story && !view.pair) picture("told in the story", (c, p) => toldRing(c, p, 9, 8, 6));
-	picture("known to the chosen step up to here", (c, p) => frontierMarks(c, p, [{x: 5, y: 8, height: 6}]));
+	if (view.story && !view.pair) picture("mentioned in the explanation", (c, p) => toldRing(c, p, 9, 8, 6));
+	picture("edge of the selected step's causal past", (c, p) => frontierMarks(c, p, [{x: 5, y: 8, height: 6}]));
 	const draw = () => entries.forEach(f => f());
 	view.on("look", draw);
 	draw();

@@ -9,14 +9,14 @@ export function mount(root, trace, view) {
 	root.classList.add("prose");
 	if (h.property) {
 		root.append(el("h2", {class: "bad"}, violated(h) ? "Violated: " : "Undecided: ", shown(h.property, 1000)),
-			h.step ? el("p", {}, "Seen at ", run.violation ? stepLink(view, h.step) : el("a", {href: `?to=${h.step}`}, `step ${grouped(h.step)}`), h.node ? `, of ${shown(trace.name(h.node), 60)}` : "", ".") : el("p", {}, "Seen when all was over."),
+			h.step ? el("p", {}, "Detected at ", run.violation ? stepLink(view, h.step) : el("a", {href: `?to=${h.step}`}, `step ${grouped(h.step)}`), h.node ? `, of ${shown(trace.name(h.node), 60)}` : "", ".") : el("p", {}, "Detected after the run ended."),
 			...detail(h.detail ?? ""));
 	} else {
 		root.append(el("h2", {class: h.verdict === "valid" ? "good" : ""}, shown(h.verdict || "no verdict", 1000)));
 	}
 	if (view.story) root.append(story(view));
 	if (about.commands?.length) root.append(...commands(about.commands));
-	if (about.links?.length) root.append(el("h3", {}, "Beside this page"), el("ul", {}, ...about.links.map(l => el("li", {}, safeLink(l)))));
+	if (about.links?.length) root.append(el("h3", {}, "Related files"), el("ul", {}, ...about.links.map(l => el("li", {}, safeLink(l)))));
 	const facts = el("dl", {});
 	const say = (term, what) => { if (what !== undefined && what !== "") facts.append(el("dt", {}, term), el("dd", {}, shown(what, 400))); };
 	say("scenario", h.scenario);
@@ -47,7 +47,7 @@ function detail(text) {
 function faults(view) {
 	const {run} = view, items = run.faults.map((f, k) => el("li", {},
 		el("button", {type: "button", class: "link", click: () => view.chooseFault(k)}, time(f.at)), " ", shown(`${f.kind} ${f.said}`, 300),
-		f.until === f.at ? "" : Number.isFinite(f.until) ? `, for ${span(f.until - f.at)}` : ", for ever"));
+		f.until === f.at ? "" : Number.isFinite(f.until) ? `, for ${span(f.until - f.at)}` : ", forever"));
 	const markLater = () => {
 		if (!run.complete || !run.violation || !violated(view.trace.header)) return;
 		const last = Math.max(run.culprit(), ...run.witnesses().map(op => op.to)), at = view.trace.columns.at[last];
@@ -66,7 +66,7 @@ function faults(view) {
 export function commands(list) {
 	return [el("h3", {}, "Commands"), el("ul", {class: "commands"}, ...list.map(c => {
 		const code = el("code", {tabindex: 0}, shown(c.line, 4000)), done = el("span", {class: "quiet", role: "status"});
-		return el("li", {}, el("span", {class: "for"}, shown(c.for, 60)), code, el("button", {type: "button", title: `copy the line that is to ${shown(c.for, 60)}`, click: () => copy(c.line, code, done)}, "copy"), done);
+		return el("li", {}, el("span", {class: "for"}, shown(c.for, 60)), code, el("button", {type: "button", title: `copy the command to ${shown(c.for, 60)}`, click: () => copy(c.line, code, done)}, "copy"), done);
 	}))];
 }
 
@@ -97,8 +97,8 @@ function stepLink(view, n) {
 
 // story shows the sentences of a story: {step, at_ns, text}. Those that tell a step lead there.
 function story(view) {
-	const box = el("div", {}, el("p", {class: "quiet"}, "The trace is being read for its story."));
-	view.story.then(list => tell(box, view, list), e => box.replaceChildren(el("p", {class: "bad"}, "There is no story: " + shown(e.message, 400))));
+	const box = el("div", {}, el("p", {class: "quiet"}, "Reading the trace to explain the violation."));
+	view.story.then(list => tell(box, view, list), e => box.replaceChildren(el("p", {class: "bad"}, "No explanation is available: " + shown(e.message, 400))));
 	return box;
 }
 
@@ -112,7 +112,7 @@ function tell(box, view, list) {
 		if (step) item.dataset.step = step;
 		return item;
 	});
-	box.replaceChildren(...items.length > 0 ? [el("h3", {}, "How it came to that"), el("ol", {class: "story"}, ...items)] : []);
+	box.replaceChildren(...items.length > 0 ? [el("h3", {}, "What led to the violation"), el("ol", {class: "story"}, ...items)] : []);
 	const mark = () => items.forEach(item => item.classList.toggle("here", Number(item.dataset.step) === view.selected + view.run.first));
 	view.on("select", mark);
 	mark();
