@@ -96,11 +96,11 @@ func (c *Bank[A, Q]) Decide(request Q, approved bool) {
 	q := c.request(request)
 	switch {
 	case q == nil:
-		c.decided.Violatef("%v is %s, which nobody has asked for", request, decision(approved))
+		c.decided.Violatef("%v is %s, but was never requested", request, decision(approved))
 	case q.decided && q.approved != approved:
 		c.decided.Violatef("%v is %s, and was %s", request, decision(approved), decision(q.approved))
 	case !approved && slices.Contains(q.posted, true):
-		c.declined.Violatef("%v is declined, and is in the log of %v", request, q.legs[slices.Index(q.posted, true)].Account)
+		c.declined.Violatef("%v is declined, but is in the log of %v", request, q.legs[slices.Index(q.posted, true)].Account)
 	default:
 		if q.decided {
 			c.decided.Hold()
@@ -114,11 +114,11 @@ func (c *Bank[A, Q]) Decide(request Q, approved bool) {
 func (c *Bank[A, Q]) Post(account A, request Q, amount int64) {
 	a, q := c.account(account), c.request(request)
 	if q == nil {
-		c.decided.Violatef("%v is in the log of %v, which nobody has asked for", request, account)
+		c.decided.Violatef("%v is in the log of %v, but was never requested", request, account)
 		return
 	}
 	if q.decided && !q.approved {
-		c.declined.Violatef("%v is in the log of %v, and is declined", request, account)
+		c.declined.Violatef("%v is in the log of %v, but was declined", request, account)
 		return
 	}
 	legs, missing, sum := q.in(account)
@@ -130,7 +130,7 @@ func (c *Bank[A, Q]) Post(account A, request Q, amount int64) {
 		c.once.Violatef("%v is in the log of %v again", request, account)
 		return
 	case !q.post(account, amount, legs == missing && amount == sum):
-		c.conserved.Violatef("%v is in the log of %v with %d, but was to be %d", request, account, amount, sum)
+		c.conserved.Violatef("%v is in the log of %v with %d, but should have %d", request, account, amount, sum)
 		return
 	}
 	a.posted += amount
@@ -155,7 +155,7 @@ func (c *Bank[A, Q]) Quiet() {
 	for i := range c.accounts {
 		if a := &c.accounts[i]; a.known {
 			c.balances.Check(a.told == a.opened+a.posted, func() string {
-				return fmt.Sprintf("%v has %d, but by its log %d", a.name, a.told, a.opened+a.posted)
+				return fmt.Sprintf("%v has %d, but its log sums to %d", a.name, a.told, a.opened+a.posted)
 			})
 		}
 	}
@@ -173,10 +173,10 @@ func (c *Bank[A, Q]) Quiet() {
 		if k := slices.Index(q.posted, false); k >= 0 {
 			leg := q.legs[k]
 			if legs, missing, _ := q.in(leg.Account); missing < legs {
-				c.once.Violatef("%v is approved, and in the log of %v without its %d", q.name, leg.Account, leg.Amount)
+				c.once.Violatef("%v is approved, but is in the log of %v without its %d", q.name, leg.Account, leg.Amount)
 				return
 			}
-			c.once.Violatef("%v is approved, and not in the log of %v", q.name, leg.Account)
+			c.once.Violatef("%v is approved, but is missing from the log of %v", q.name, leg.Account)
 			return
 		}
 	}
@@ -220,7 +220,7 @@ func (c *Bank[A, Q]) total() {
 // above checks a balance against the account's limit.
 func (c *Bank[A, Q]) above(a *bankAccount[A], balance int64) {
 	c.limits.Check(balance >= a.limit, func() string {
-		return fmt.Sprintf("%v has %d, and must not go below %d", a.name, balance, a.limit)
+		return fmt.Sprintf("%v has %d, below its limit of %d", a.name, balance, a.limit)
 	})
 }
 

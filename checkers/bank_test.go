@@ -80,10 +80,10 @@ func TestBank(t *testing.T) {
 		{name: "to whoever takes the fee, in one record", verdict: Valid, facts: toFee + `
 			post fee r 6
 			quiet`},
-		{name: "to whoever takes the fee, and nothing but that", verdict: Invalid, property: once, detail: "r is approved, and in the log of fee without its 5", facts: toFee + `
+		{name: "to whoever takes the fee, and nothing but that", verdict: Invalid, property: once, detail: "r is approved, but is in the log of fee without its 5", facts: toFee + `
 			post fee r 1
 			quiet`},
-		{name: "to whoever takes the fee, which is there twice", verdict: Invalid, property: conserved, detail: "r is in the log of fee with 1, but was to be 5", facts: toFee + `
+		{name: "to whoever takes the fee, which is there twice", verdict: Invalid, property: conserved, detail: "r is in the log of fee with 1, but should have 5", facts: toFee + `
 			post fee r 1
 			post fee r 1`},
 		{name: "to whoever takes the fee, and once more", verdict: Invalid, property: once, detail: "r is in the log of fee again", facts: toFee + `
@@ -97,7 +97,7 @@ func TestBank(t *testing.T) {
 			balance alice 5
 			quiet`},
 
-		{name: "another amount", verdict: Invalid, property: conserved, detail: "r is in the log of bob with 6, but was to be 5", facts: pay + `
+		{name: "another amount", verdict: Invalid, property: conserved, detail: "r is in the log of bob with 6, but should have 5", facts: pay + `
 			decide r yes
 			post bob r 6`},
 		{name: "money from nowhere", verdict: Invalid, property: conserved, detail: "accounts have 11, with 0 in flight, but should have 10", facts: pay + `
@@ -107,7 +107,7 @@ func TestBank(t *testing.T) {
 			post fee r 1
 			balance bob 6
 			quiet`},
-		{name: "money that is on its way", verdict: Invalid, property: once, detail: "r is approved, and not in the log of bob", facts: pay + `
+		{name: "money that is on its way", verdict: Invalid, property: once, detail: "r is approved, but is missing from the log of bob", facts: pay + `
 			decide r yes
 			post alice r -6
 			post fee r 1
@@ -120,7 +120,7 @@ func TestBank(t *testing.T) {
 			post fee r 1
 			balance alice 10
 			quiet`},
-		{name: "balances that are wrong, and add up", verdict: Invalid, property: balances, detail: "alice has 3, but by its log 4", facts: pay + `
+		{name: "balances that are wrong, and add up", verdict: Invalid, property: balances, detail: "alice has 3, but its log sums to 4", facts: pay + `
 			decide r yes
 			post alice r -6
 			post bob r 5
@@ -137,7 +137,7 @@ func TestBank(t *testing.T) {
 			balance alice 4
 			quiet`},
 
-		{name: "below the limit", verdict: Invalid, property: limits, detail: "alice has -1, and must not go below 0", facts: `
+		{name: "below the limit", verdict: Invalid, property: limits, detail: "alice has -1, below its limit of 0", facts: `
 			open alice 5 0
 			ask r alice:-6 bob:6
 			decide r yes
@@ -174,8 +174,8 @@ func TestBank(t *testing.T) {
 		{name: "decided otherwise, the other way", verdict: Invalid, property: decided, detail: "r is approved, and was declined", facts: pay + `
 			decide r no
 			decide r yes`},
-		{name: "decided, and not asked for", verdict: Invalid, property: decided, detail: "s is approved, which nobody has asked for", facts: pay + "decide s yes"},
-		{name: "in a log, and not asked for", verdict: Invalid, property: decided, detail: "s is in the log of bob, which nobody has asked for", facts: pay + "post bob s 5"},
+		{name: "decided, and not asked for", verdict: Invalid, property: decided, detail: "s is approved, but was never requested", facts: pay + "decide s yes"},
+		{name: "in a log, and not asked for", verdict: Invalid, property: decided, detail: "s is in the log of bob, but was never requested", facts: pay + "post bob s 5"},
 
 		{name: "twice in a log", verdict: Invalid, property: once, detail: "r is in the log of bob again", facts: pay + `
 			decide r yes
@@ -184,19 +184,19 @@ func TestBank(t *testing.T) {
 		{name: "in a log of others", verdict: Invalid, property: once, detail: "r is in the log of carol, where it does not belong", facts: pay + `
 			decide r yes
 			post carol r 5`},
-		{name: "in none of its logs", verdict: Invalid, property: once, detail: "r is approved, and not in the log of alice", facts: pay + `
+		{name: "in none of its logs", verdict: Invalid, property: once, detail: "r is approved, but is missing from the log of alice", facts: pay + `
 			decide r yes
 			quiet`},
-		{name: "without its fee", verdict: Invalid, property: once, detail: "r is approved, and not in the log of fee", facts: pay + `
+		{name: "without its fee", verdict: Invalid, property: once, detail: "r is approved, but is missing from the log of fee", facts: pay + `
 			decide r yes
 			post alice r -6
 			post bob r 5
 			quiet`},
 
-		{name: "declined, and in a log", verdict: Invalid, property: declined, detail: "r is in the log of alice, and is declined", facts: pay + `
+		{name: "declined, and in a log", verdict: Invalid, property: declined, detail: "r is in the log of alice, but was declined", facts: pay + `
 			decide r no
 			post alice r -6`},
-		{name: "in a log, and declined then", verdict: Invalid, property: declined, detail: "r is declined, and is in the log of bob", facts: pay + `
+		{name: "in a log, and declined then", verdict: Invalid, property: declined, detail: "r is declined, but is in the log of bob", facts: pay + `
 			post bob r 5
 			decide r no`},
 	}, func(s *Set) (func(testing.TB, string), func()) {

@@ -167,7 +167,7 @@ func (c *Causality[I]) covers(observer sim.NodeID, item int32) bool {
 		todo = todo[:len(todo)-1]
 		for _, before := range c.items[i].after {
 			if !o.has.has(before) {
-				c.causal.Violatef("%v shows %v without %v, which was there for %v when it made %v",
+				c.causal.Violatef("%v shows %v without %v, which was visible to %v when it created %v",
 					observer, c.items[item].name, c.items[before].name, c.items[i].maker, c.items[i].name)
 				return false
 			}
@@ -185,7 +185,7 @@ func (c *Causality[I]) create(who sim.NodeID, item I) (int32, bool) {
 	c.causal = c.set.Always("nothing is visible before its cause")
 	i := c.item(item)
 	if c.items[i].touched {
-		c.causal.Violatef("%v makes %v, which was there before", who, item)
+		c.causal.Violatef("%v creates %v, which already exists", who, item)
 		return 0, false
 	}
 	c.items[i].touched, c.items[i].maker = true, who

@@ -38,7 +38,7 @@ func TestCausality(t *testing.T) {
 			make n1 a
 			see n2 a
 			make n2 b
-			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was there for n2 when it made b"},
+			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was visible to n2 when it created b"},
 		{name: "another observer has it", facts: `
 			make n1 a
 			see n2 a
@@ -58,7 +58,7 @@ func TestCausality(t *testing.T) {
 		{name: "one's own items", facts: `
 			make n1 a
 			make n1 b
-			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was there for n1 when it made b"},
+			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was visible to n1 when it created b"},
 		{name: "one's own item, seen again", verdict: Valid, facts: `
 			make n1 a
 			see n1 a
@@ -76,14 +76,14 @@ func TestCausality(t *testing.T) {
 			see n2 a
 			end n1
 			make n2 b
-			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was there for n2 when it made b"},
+			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was visible to n2 when it created b"},
 		{name: "forgotten, and seen again", facts: `
 			make n1 a
 			see n2 a
 			end n2
 			see n2 a
 			make n2 b
-			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was there for n2 when it made b"},
+			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was visible to n2 when it created b"},
 		{name: "a chain that begins with something from the start", facts: `
 			see n2 a
 			make n2 b
@@ -104,7 +104,7 @@ func TestCausality(t *testing.T) {
 			see n3 b
 			make n3 c
 			have n4 b
-			show n4 c`, verdict: Invalid, property: causal, detail: "n4 shows c without a, which was there for n2 when it made b"},
+			show n4 c`, verdict: Invalid, property: causal, detail: "n4 shows c without a, which was visible to n2 when it created b"},
 		{name: "can all be shown, in another order", verdict: Valid, facts: `
 			make n1 a
 			see n2 a
@@ -124,10 +124,10 @@ func TestCausality(t *testing.T) {
 
 		{name: "shown before it is made", facts: `
 			show n4 a
-			make n1 a`, verdict: Invalid, property: causal, detail: "n1 makes a, which was there before"},
+			make n1 a`, verdict: Invalid, property: causal, detail: "n1 creates a, which already exists"},
 		{name: "made twice", facts: `
 			make n1 a
-			make n2 a`, verdict: Invalid, property: causal, detail: "n2 makes a, which was there before"},
+			make n2 a`, verdict: Invalid, property: causal, detail: "n2 creates a, which already exists"},
 
 		{name: "by vectors", verdict: Valid, facts: `
 			makeat n1 a 1:1
@@ -137,7 +137,7 @@ func TestCausality(t *testing.T) {
 		{name: "by vectors, without its cause", facts: `
 			makeat n1 a 1:1
 			makeat n2 b 1:2 2:1
-			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was there for n2 when it made b"},
+			show n4 b`, verdict: Invalid, property: causal, detail: "n4 shows b without a, which was visible to n2 when it created b"},
 		{name: "by vectors, concurrent", verdict: Unknown, facts: `
 			makeat n1 a 1:2
 			makeat n2 b 1:1 2:1
@@ -165,13 +165,13 @@ func TestCausality(t *testing.T) {
 			show n4 c`, verdict: Invalid, property: causal, detail: "n4 shows c without a"},
 		{name: "by vectors, made twice", facts: `
 			makeat n1 a 1:1
-			makeat n2 a 1:1 2:1`, verdict: Invalid, property: causal, detail: "n2 makes a, which was there before"},
+			makeat n2 a 1:1 2:1`, verdict: Invalid, property: causal, detail: "n2 creates a, which already exists"},
 		{name: "by vectors, through an item of one's own", facts: `
 			makeat n1 a 1:1
 			makeat n2 b 1:1 2:1
 			makeat n2 c 1:1 2:2
 			have n4 b
-			show n4 c`, verdict: Invalid, property: causal, detail: "n4 shows c without a, which was there for n2 when it made b"},
+			show n4 c`, verdict: Invalid, property: causal, detail: "n4 shows c without a, which was visible to n2 when it created b"},
 
 		{name: "refers to what is there", verdict: Valid, facts: `
 			refer b a
@@ -373,7 +373,7 @@ func TestCausalityOfARun(t *testing.T) {
 	c.Show(4, "c")
 	require.Nil(t, set.Violation())
 	c.Show(4, "b")
-	require.Equal(t, "n4 shows b without a, which was there for n2 when it made b", set.Violation().Detail)
+	require.Equal(t, "n4 shows b without a, which was visible to n2 when it created b", set.Violation().Detail)
 }
 
 func BenchmarkCausality(b *testing.B) {

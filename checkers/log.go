@@ -166,7 +166,7 @@ func (l *Log[R]) Read(id sim.NodeID, index uint64, r R) {
 // LowWater tells that the records below this index are not needed any more. The mark never goes back.
 func (l *Log[R]) LowWater(index uint64) {
 	if index < l.lowWater {
-		l.truncation.Violatef("the low-water mark goes back from %d to %d", l.lowWater, index)
+		l.truncation.Violatef("the low-water mark moves back from %d to %d", l.lowWater, index)
 		return
 	}
 	l.lowWater = index
@@ -219,7 +219,7 @@ func (l *Log[R]) Quiet(ids ...sim.NodeID) {
 	}
 	if len(l.early) > 0 {
 		index := slices.Sorted(maps.Keys(l.early))[0]
-		l.kept.Violatef("%v, which nobody has appended", l.acknowledged(index))
+		l.kept.Violatef("%v, which was never appended", l.acknowledged(index))
 	}
 }
 
@@ -257,7 +257,7 @@ func (l *Log[R]) ordered(index uint64, r R) {
 	}
 	before, ok := l.last[producer]
 	if ok && seq <= before.seq {
-		l.order.Violatef("%v is at %d, behind %v at %d", r, index, l.records[before.index-l.options.First].record, before.index)
+		l.order.Violatef("%v is at %d, after %v at %d", r, index, l.records[before.index-l.options.First].record, before.index)
 		return
 	}
 	l.last[producer] = place{seq, index}

@@ -59,7 +59,7 @@ func TestLog(t *testing.T) {
 			append n1 1 a1
 			ack 1 a1
 			ack 3 a3
-			quiet`, verdict: Invalid, property: "acknowledged records are kept", detail: "a3, acknowledged at 3, which nobody has appended"},
+			quiet`, verdict: Invalid, property: "acknowledged records are kept", detail: "a3, acknowledged at 3, which was never appended"},
 		{name: "two replicas", facts: `
 			append n1 1 a1
 			ack 1 a1
@@ -181,7 +181,7 @@ func TestLog(t *testing.T) {
 			append n1 1 a2
 			append n1 2 b1
 			append n1 3 a1`, verdict: Invalid,
-			property: "records keep their producer's order", detail: "a1 is at 3, behind a2 at 1"},
+			property: "records keep their producer's order", detail: "a1 is at 3, after a2 at 1"},
 
 		{name: "a read of what is not there", facts: `
 			append n1 1 a1
@@ -226,7 +226,7 @@ func TestLog(t *testing.T) {
 		{name: "the mark goes back", facts: `
 			lowwater 9
 			lowwater 8`, verdict: Invalid,
-			property: "truncation stays below the low-water mark", detail: "goes back from 9 to 8"},
+			property: "truncation stays below the low-water mark", detail: "moves back from 9 to 8"},
 		{name: "truncated, and the rest is kept", facts: `
 			append n1 1 a1
 			append n1 2 a2
@@ -252,7 +252,7 @@ func TestLogAtLeastOnce(t *testing.T) {
 		{name: "first appearances keep their order", verdict: Invalid, facts: `
 			append n1 0 a2
 			append n1 1 a1`,
-			property: "records keep their producer's order", detail: "a1 is at 1, behind a2 at 0"},
+			property: "records keep their producer's order", detail: "a1 is at 1, after a2 at 0"},
 		{name: "an acknowledgement", verdict: Valid, facts: `
 			ack 0 a1
 			append n1 0 a1

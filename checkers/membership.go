@@ -92,7 +92,7 @@ func (m *Membership) Reset() { m.members = m.members[:0] }
 func (m *Membership) Incarnation(id sim.NodeID, incarnation uint64) {
 	g := m.member(id)
 	if incarnation <= g.incarnation {
-		m.raised.Violatef("%v lives in its incarnation %d, after %d", id, incarnation, g.incarnation)
+		m.raised.Violatef("%v announces its incarnation %d after %d", id, incarnation, g.incarnation)
 		return
 	}
 	g.incarnation = incarnation
@@ -128,7 +128,7 @@ func (m *Membership) Suspect(observer, id sim.NodeID, incarnation uint64, by sim
 func (m *Membership) Second(observer, id sim.NodeID, incarnation uint64, by sim.NodeID) {
 	v := m.view(observer, id)
 	if v.standing != Suspect || v.incarnation != incarnation {
-		m.order.Violatef("%v takes %v's suspicion of %v in incarnation %d for a second one, but takes it for %v in %d",
+		m.order.Violatef("%v counts %v's suspicion of %v in incarnation %d as a confirmation, but considers it %v in %d",
 			observer, by, id, incarnation, v.standing, v.incarnation)
 		return
 	}
@@ -160,7 +160,7 @@ func (m *Membership) Confirm(observer, id sim.NodeID, incarnation uint64, at tim
 	v := *m.view(observer, id)
 	switch {
 	case v.standing != Suspect || v.incarnation != incarnation:
-		m.fair.Violatef("%v confirms %v dead in incarnation %d, and has not suspected it: it took it for %v in %d",
+		m.fair.Violatef("%v confirms %v dead in incarnation %d without suspecting it: it considered it %v in %d",
 			observer, id, incarnation, v.standing, v.incarnation)
 		return
 	case at-v.began < v.needs(len(v.by)-1):
@@ -222,7 +222,7 @@ func (m *Membership) Awake(observer sim.NodeID, before, at, passed time.Duration
 			s.set, s.due = true, at+max(0, v.began+v.needs(len(v.by)-1)-before)
 		}
 		if s.due < passed {
-			m.ends.Violatef("%v suspects %v in incarnation %d since %v, and at %v still does, with %d confirmations",
+			m.ends.Violatef("%v has suspected %v in incarnation %d since %v, and still does at %v, with %d confirmations",
 				observer, s.id, v.incarnation, v.began, at, len(v.by)-1)
 			return
 		}
@@ -238,20 +238,20 @@ func (m *Membership) Dead(observer, id sim.NodeID, incarnation uint64) {
 		return
 	}
 	m.told.Check(m.member(id).confirmed[incarnation], func() string {
-		return fmt.Sprintf("%v takes %v for dead in incarnation %d, in which nobody has confirmed it dead", observer, id, incarnation)
+		return fmt.Sprintf("%v considers %v dead in incarnation %d, in which no member has confirmed it dead", observer, id, incarnation)
 	})
 }
 
 // see changes a view.
 func (m *Membership) see(observer, id sim.NodeID, incarnation uint64, standing Standing) bool {
 	if known := m.member(id).incarnation; incarnation > known {
-		m.raised.Violatef("%v takes %v for %v in incarnation %d, whose own is %d", observer, id, standing, incarnation, known)
+		m.raised.Violatef("%v considers %v %v in incarnation %d, but its own incarnation is %d", observer, id, standing, incarnation, known)
 		return false
 	}
 	m.raised.Hold()
 	v := m.view(observer, id)
 	if incarnation < v.incarnation || incarnation == v.incarnation && standing <= v.standing {
-		m.order.Violatef("%v takes %v for %v in incarnation %d, after %v in %d",
+		m.order.Violatef("%v considers %v %v in incarnation %d, after %v in %d",
 			observer, id, standing, incarnation, v.standing, v.incarnation)
 		return false
 	}
@@ -273,7 +273,7 @@ func (m *Membership) Right(live, silent []sim.NodeID) (right, of int, wrong stri
 		if has == want {
 			right++
 		} else if len(errors) < 4 {
-			errors = append(errors, fmt.Sprintf("%v takes %v for %v, which is %v", observer, id, has, want))
+			errors = append(errors, fmt.Sprintf("%v considers %v %v, but it is %v", observer, id, has, want))
 		}
 	})
 	if more := of - right - len(errors); more > 0 {

@@ -69,26 +69,26 @@ func TestMembership(t *testing.T) {
 		{"a reboot ends a suspicion", three + "awake n1 5 4\nsuspect n1 n3 1 n1 5\nrestart n1\nawake n1 50 49", Valid, "", ""},
 
 		{"an incarnation again", three + "lives n3 1", Invalid, raised, "after 1"},
-		{"an incarnation lost", three + "lives n3 3\nlives n3 2", Invalid, raised, "n3 lives in its incarnation 2, after 3"},
-		{"raised by another", three + "alive n1 n3 2", Invalid, raised, "whose own is 1"},
-		{"suspected in the future", three + "suspect n1 n3 2 n1 5", Invalid, raised, "n1 takes n3 for suspect in incarnation 2"},
-		{"back without a new incarnation", three + "suspect n1 n3 1 n1 5\nalive n1 n3 1", Invalid, order, "n1 takes n3 for alive in incarnation 1, after suspect in 1"},
+		{"an incarnation lost", three + "lives n3 3\nlives n3 2", Invalid, raised, "n3 announces its incarnation 2 after 3"},
+		{"raised by another", three + "alive n1 n3 2", Invalid, raised, "its own incarnation is 1"},
+		{"suspected in the future", three + "suspect n1 n3 2 n1 5", Invalid, raised, "n1 considers n3 suspect in incarnation 2"},
+		{"back without a new incarnation", three + "suspect n1 n3 1 n1 5\nalive n1 n3 1", Invalid, order, "n1 considers n3 alive in incarnation 1, after suspect in 1"},
 		{"back from the dead without one", three + "suspect n1 n3 1 n1 5\nconfirm n1 n3 1 15\nalive n1 n3 1", Invalid, order, "after dead in 1"},
 		{"an old suspicion", three + "lives n3 2\nalive n1 n3 2\nsuspect n1 n3 1 n1 5", Invalid, order, "after alive in 2"},
 		{"the same twice", three + "alive n1 n3 1", Invalid, order, ""},
-		{"a second without a first", three + "second n1 n3 1 n2", Invalid, order, "for a second one"},
+		{"a second without a first", three + "second n1 n3 1 n2", Invalid, order, "as a confirmation"},
 		{"somebody else's suspicion", three + "suspect n1 n3 1 n2 5", Invalid, own, "because of n2, which never did"},
 		{"seconded by nobody", three + "suspect n1 n3 1 n1 5\nsecond n1 n3 1 n2", Invalid, own, ""},
 		{"too soon", three + "suspect n1 n3 1 n1 5\nconfirm n1 n3 1 14", Invalid, fair, "after 9s of suspicion, not after 10s, with 0 confirmations"},
 		{"one confirmation counted twice", three + "suspect n2 n3 1 n2 5\nsuspect n1 n3 1 n1 5\nsecond n1 n3 1 n2\nsecond n1 n3 1 n2\nconfirm n1 n3 1 13", Invalid, fair, "with 1 confirmations"},
-		{"too late", three + "awake n1 5 4\nsuspect n1 n3 1 n1 5\nawake n1 6 5\nawake n1 18 17", Invalid, ends, "n1 suspects n3 in incarnation 1 since 5s, and at 18s still does, with 0 confirmations"},
+		{"too late", three + "awake n1 5 4\nsuspect n1 n3 1 n1 5\nawake n1 6 5\nawake n1 18 17", Invalid, ends, "n1 has suspected n3 in incarnation 1 since 5s, and still does at 18s, with 0 confirmations"},
 		{"a confirmation saves no time", three + "suspect n2 n3 1 n2 5\nawake n1 5 4\nsuspect n1 n3 1 n1 5\nawake n1 5 4\nsecond n1 n3 1 n2\nawake n1 5 4\nawake n1 16 15", Invalid, ends, "with 1 confirmations"},
-		{"without suspicion", three + "confirm n1 n3 1 50", Invalid, fair, "has not suspected it"},
-		{"after a refutation", three + "suspect n1 n3 1 n1 5\nlives n3 2\nalive n1 n3 2\nconfirm n1 n3 2 15", Invalid, fair, "took it for alive in 2"},
+		{"without suspicion", three + "confirm n1 n3 1 50", Invalid, fair, "without suspecting it"},
+		{"after a refutation", three + "suspect n1 n3 1 n1 5\nlives n3 2\nalive n1 n3 2\nconfirm n1 n3 2 15", Invalid, fair, "considered it alive in 2"},
 		{"confirmed by nobody", three + "suspect n1 n3 1 n1 5\nsuspect n2 n3 1 n1 5\ndead n2 n3 1", Invalid, told, ""},
-		{"a silent one goes unseen", three + "quiet n1 n2", Invalid, quiet, "n1 takes n3 for alive, which is dead"},
-		{"a live one is dead", three + "suspect n1 n2 1 n1 5\nconfirm n1 n2 1 15\nsuspect n1 n3 1 n1 5\nconfirm n1 n3 1 15\ndead n2 n3 1\nquiet n1 n2", Invalid, quiet, "n1 takes n2 for dead, which is alive"},
-		{"one has not heard", three + "suspect n1 n3 1 n1 5\nconfirm n1 n3 1 15\nrestart n2\nquiet n1 n2", Invalid, quiet, "n2 takes n1 for unheard of"},
+		{"a silent one goes unseen", three + "quiet n1 n2", Invalid, quiet, "n1 considers n3 alive, but it is dead"},
+		{"a live one is dead", three + "suspect n1 n2 1 n1 5\nconfirm n1 n2 1 15\nsuspect n1 n3 1 n1 5\nconfirm n1 n3 1 15\ndead n2 n3 1\nquiet n1 n2", Invalid, quiet, "n1 considers n2 dead, but it is alive"},
+		{"one has not heard", three + "suspect n1 n3 1 n1 5\nconfirm n1 n3 1 15\nrestart n2\nquiet n1 n2", Invalid, quiet, "n2 considers n1 unheard of"},
 	}, func(s *Set) (func(t testing.TB, text string), func()) {
 		m := NewMembership(s)
 		return tellMembership(m), m.Reset
@@ -104,7 +104,7 @@ func TestMembershipCounts(t *testing.T) {
 	live, silent := words{t, []string{"n1", "n2"}}.nodes(), words{t, []string{"n3"}}.nodes()
 	right, of, wrong := m.Right(live, silent)
 	require.Equal(t, []int{1, 4}, []int{right, of})
-	require.Equal(t, "n2 takes n1 for unheard of, which is alive; n1 takes n3 for unheard of, which is dead; n2 takes n3 for alive, which is dead", wrong)
+	require.Equal(t, "n2 considers n1 unheard of, but it is alive; n1 considers n3 unheard of, but it is dead; n2 considers n3 alive, but it is dead", wrong)
 	require.Equal(t, Alive, m.Standing(2, 3))
 	require.Equal(t, "suspect", Suspect.String())
 }

@@ -182,7 +182,7 @@ func (r *Raft) Install(id sim.NodeID, index, term uint64) {
 		r.leaderAppendOnly.Violatef("%v, leader of term %d, replaces its entries up to %d/%d (index/term) by a snapshot", id, m.leads, index, term)
 		return
 	case index >= uint64(len(r.committed)):
-		r.stateMachineSafety.Violatef("%v has a snapshot up to %d/%d (index/term), which nobody has committed", id, index, term)
+		r.stateMachineSafety.Violatef("%v has a snapshot up to %d/%d (index/term), which was never committed", id, index, term)
 		return
 	case r.committed[index].term != term:
 		r.stateMachineSafety.Violatef("%v has a snapshot up to %d/%d (index/term), where %v has committed %d/%d",

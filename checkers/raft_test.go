@@ -90,7 +90,7 @@ func TestRaftWithSnapshots(t *testing.T) {
 			property: "logs with an equal entry are equal up to it", detail: "n3 appends entry 3/1 (index/term) to a log that ends at 0"},
 		{name: "it has more than is committed", facts: compacted + `
 			install n3 3 1`, verdict: Invalid,
-			property: "all members commit and apply the same entry at an index", detail: "n3 has a snapshot up to 3/1 (index/term), which nobody has committed"},
+			property: "all members commit and apply the same entry at an index", detail: "n3 has a snapshot up to 3/1 (index/term), which was never committed"},
 		{name: "it has something else", facts: compacted + `
 			install n3 2 2`, verdict: Invalid,
 			property: "all members commit and apply the same entry at an index",

@@ -128,7 +128,7 @@ func (c *Spread[K, V, S]) Read(site sim.NodeID, key K, version S, value V) {
 
 func (c *Spread[K, V, S]) written(site sim.NodeID, key K, value V) bool {
 	ok := c.asked[asked[K, V]{key, value}]
-	c.invented.Check(ok, func() string { return fmt.Sprintf("%v has %v=%v, which nobody wrote", site, key, value) })
+	c.invented.Check(ok, func() string { return fmt.Sprintf("%v has %v=%v, which was never written", site, key, value) })
 	return ok
 }
 
@@ -136,7 +136,7 @@ func (c *Spread[K, V, S]) written(site sim.NodeID, key K, value V) bool {
 // delete, or when that was renewed.
 func (c *Spread[K, V, S]) Bury(site sim.NodeID, key K, version S, at clock.Time) {
 	if !c.deletes[key] {
-		c.invented.Violatef("%v takes %v for deleted, which nobody did", site, key)
+		c.invented.Violatef("%v considers %v deleted, but it was never deleted", site, key)
 		return
 	}
 	c.take(site, key, held[V, S]{version, spoke[V]{deleted: true, by: site}, at})
@@ -151,7 +151,7 @@ func (c *Spread[K, V, S]) Forget(site sim.NodeID, key K, version S, at clock.Tim
 	if c.options.Keep > 0 {
 		age := at.Sub(h.at)
 		c.keeps.Check(age >= c.options.Keep, func() string {
-			return fmt.Sprintf("%v forgets after %v that %v was deleted (%v), but is to keep it for %v", site, age, key, version, c.options.Keep)
+			return fmt.Sprintf("%v forgets after %v that %v was deleted (%v), but must remember it for %v", site, age, key, version, c.options.Keep)
 		})
 	}
 	delete(c.of(site), key)

@@ -82,7 +82,7 @@ var spreadStories = []story{
 	{name: "a delete that nobody asked for", facts: `
 		write a x
 		hold n1 a 10 x
-		bury n1 a 11 0`, verdict: Invalid, property: "no value is invented", detail: "n1 takes a for deleted, which nobody did"},
+		bury n1 a 11 0`, verdict: Invalid, property: "no value is invented", detail: "n1 considers a deleted, but it was never deleted"},
 	{name: "one version, two values", facts: `
 		write a x
 		write a y
@@ -154,7 +154,7 @@ var spreadStories = []story{
 	{name: "forgotten too early", facts: `
 		delete a
 		bury n2 a 20 5
-		forget n2 a 20 14`, verdict: Invalid, property: "deletes are remembered for their time", detail: "n2 forgets after 9s that a was deleted (20), but is to keep it for 10s"},
+		forget n2 a 20 14`, verdict: Invalid, property: "deletes are remembered for their time", detail: "n2 forgets after 9s that a was deleted (20), but must remember it for 10s"},
 	{name: "forgotten too early after it was renewed", facts: `
 		delete a
 		bury n2 a 20 5

@@ -100,7 +100,7 @@ func (c *Staleness[M]) Check(now clock.Time) {
 				continue
 			}
 			if d := now.Sub(max(since, c.calm)); d > c.bound {
-				c.bounded.Violatef("%v has version %d of %v, whose latest is %d, and so for %v: more than %v",
+				c.bounded.Violatef("%v has version %d of %v, whose latest is %d, and has been stale for %v, longer than %v",
 					id, c.has(id, i), c.names[i], c.last(i), d, c.bound)
 				return
 			}

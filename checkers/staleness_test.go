@@ -57,7 +57,7 @@ var stalenessStories = []story{
 		know n1 a 1
 		calm 10
 		check 16`, verdict: Invalid, property: "nothing stays stale for longer than its bound",
-		detail: "n2 has version 0 of a, whose latest is 1, and so for 6s: more than 5s"},
+		detail: "n2 has version 0 of a, whose latest is 1, and has been stale for 6s, longer than 5s"},
 	{name: "stale since the first update that is not known", facts: `
 		calm 0
 		update a 1 1
@@ -66,7 +66,7 @@ var stalenessStories = []story{
 		update a 2 2
 		update a 3 7
 		know n1 a 3
-		check 8`, verdict: Invalid, property: "nothing stays stale for longer than its bound", detail: "n2 has version 1 of a, whose latest is 3, and so for 6s"},
+		check 8`, verdict: Invalid, property: "nothing stays stale for longer than its bound", detail: "n2 has version 1 of a, whose latest is 3, and has been stale for 6s"},
 	{name: "an old one is known, and then a new one", facts: `
 		calm 0
 		update a 1 1

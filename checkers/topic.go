@@ -364,12 +364,12 @@ func (c *Topic[P, R]) ordered(p *topicPartition[P, R], index uint64, r R) {
 		return // acknowledged again
 	}
 	if i > 0 && list[i-1].index >= index {
-		c.sends.Violatef("%v is acknowledged at %d of %v, and what its producer made before it at %d",
+		c.sends.Violatef("%v is acknowledged at %d of %v, but an earlier record of its producer at %d",
 			r, index, p.name, list[i-1].index)
 		return
 	}
 	if i < len(list) && list[i].index <= index {
-		c.sends.Violatef("%v is acknowledged at %d of %v, and what its producer made after it at %d",
+		c.sends.Violatef("%v is acknowledged at %d of %v, but a later record of its producer at %d",
 			r, index, p.name, list[i].index)
 		return
 	}
@@ -392,7 +392,7 @@ func (c *Topic[P, R]) quiet(p *topicPartition[P, R]) {
 				c.lost.Violatef("%v was acknowledged at %d of %v, and never polled, but %d was", r, offset, p.name, p.high-1)
 				return
 			default:
-				c.unseen.Violatef("%v was acknowledged at %d of %v, and nobody has polled it", r, offset, p.name)
+				c.unseen.Violatef("%v was acknowledged at %d of %v, but was never polled", r, offset, p.name)
 				return
 			}
 		}

@@ -126,11 +126,11 @@ func TestTopic(t *testing.T) {
 		{name: "nonmonotonic send", facts: `
 			ack p 5 a1
 			ack p 4 a2`, verdict: Invalid,
-			property: "no nonmonotonic send", detail: "a2 is acknowledged at 4 of p, and what its producer made before it at 5"},
+			property: "no nonmonotonic send", detail: "a2 is acknowledged at 4 of p, but an earlier record of its producer at 5"},
 		{name: "nonmonotonic send, acknowledged in the order of the log", facts: `
 			ack p 4 a2
 			ack p 5 a1`, verdict: Invalid,
-			property: "no nonmonotonic send", detail: "a1 is acknowledged at 5 of p, and what its producer made after it at 4"},
+			property: "no nonmonotonic send", detail: "a1 is acknowledged at 5 of p, but a later record of its producer at 4"},
 		{name: "acknowledged in another order", facts: `
 			ack p 6 a3
 			ack p 4 a1
@@ -419,7 +419,7 @@ func TestTopic(t *testing.T) {
 			ack q 7 a1
 			poll n1 p 0:a1
 			poll n1 q 7:a1
-			quiet`, verdict: Invalid, property: "no unseen record", detail: "a2 was acknowledged at 1 of p, and nobody has polled it"},
+			quiet`, verdict: Invalid, property: "no unseen record", detail: "a2 was acknowledged at 1 of p, but was never polled"},
 		{name: "unseen, and not quiet so far", facts: `
 			ack p 0 a1`, verdict: Valid},
 		{name: "unseen, and compacted or dropped", facts: `

@@ -97,9 +97,9 @@ func (v *Votes) keeps(id sim.NodeID, earlier, later ballot) bool {
 		}
 		return true
 	case later.vote == sim.Nobody:
-		v.keep.Violatef("%v does not know any more that it has voted for %v in term %d", id, earlier.vote, later.term)
+		v.keep.Violatef("%v has forgotten its vote for %v in term %d", id, earlier.vote, later.term)
 	default:
-		v.keep.Violatef("%v votes for %v in term %d, and has voted for %v there", id, later.vote, later.term, earlier.vote)
+		v.keep.Violatef("%v votes for %v in term %d, but has already voted for %v in that term", id, later.vote, later.term, earlier.vote)
 	}
 	return false
 }
@@ -144,10 +144,10 @@ func (v *Votes) Restart(id sim.NodeID, term, last uint64) {
 	m := &v.members[id]
 	switch said := max(m.saved.term, m.lastTerm); {
 	case term < said:
-		v.outlast.Violatef("%v comes back in term %d, and has been in term %d", id, term, said)
+		v.outlast.Violatef("%v restarts in term %d, but had reached term %d", id, term, said)
 		return
 	case last < m.last && v.latest <= m.lastTerm:
-		v.outlast.Violatef("%v comes back with a log that ends at %d, and has had entries up to %d; nobody can have replaced them", id, last, m.last)
+		v.outlast.Violatef("%v restarts with a log that ends at %d, but had entries up to %d that no leader can have replaced", id, last, m.last)
 		return
 	case said > 0: // at its first boot a member has nothing to lose
 		v.outlast.Hold()

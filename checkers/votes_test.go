@@ -66,13 +66,13 @@ func TestVotes(t *testing.T) {
 			leader n1 4`, verdict: Valid},
 		{name: "two votes in a term", facts: `
 			vote n1 5 n2
-			vote n1 5 n3`, verdict: Invalid, property: keep, detail: "n1 votes for n3 in term 5, and has voted for n2 there"},
+			vote n1 5 n3`, verdict: Invalid, property: keep, detail: "n1 votes for n3 in term 5, but has already voted for n2 in that term"},
 		{name: "a vote in an earlier term", facts: `
 			vote n1 5 n2
 			vote n1 4 n2`, verdict: Invalid, property: keep, detail: "n1 goes back from term 5 to term 4"},
 		{name: "a vote is forgotten within a term", facts: `
 			vote n1 5 n2
-			sees n1 5 n0`, verdict: Invalid, property: keep, detail: "n1 does not know any more that it has voted for n2 in term 5"},
+			sees n1 5 n0`, verdict: Invalid, property: keep, detail: "n1 has forgotten its vote for n2 in term 5"},
 		{name: "a term that was seen goes back", facts: `
 			sees n1 5 n0
 			sees n1 4 n0`, verdict: Invalid, property: keep, detail: "from term 5 to term 4"},
@@ -85,18 +85,18 @@ func TestVotes(t *testing.T) {
 		{name: "a vote is forgotten over a crash", facts: `
 			vote n1 5 n2
 			restart n1 5 0
-			sees n1 5 n0`, verdict: Invalid, property: keep, detail: "n1 does not know any more"},
+			sees n1 5 n0`, verdict: Invalid, property: keep, detail: "n1 has forgotten its vote"},
 		{name: "a term is forgotten over a crash", facts: `
 			vote n1 5 n2
-			restart n1 4 0`, verdict: Invalid, property: outlast, detail: "n1 comes back in term 4, and has been in term 5"},
+			restart n1 4 0`, verdict: Invalid, property: outlast, detail: "n1 restarts in term 4, but had reached term 5"},
 		{name: "the term of an entry is forgotten over a crash", facts: `
 			append n1 1 5
-			restart n1 4 1`, verdict: Invalid, property: outlast, detail: "n1 comes back in term 4, and has been in term 5"},
+			restart n1 4 1`, verdict: Invalid, property: outlast, detail: "n1 restarts in term 4, but had reached term 5"},
 		{name: "an entry is lost over a crash", facts: `
 			vote n2 5 n2
 			append n1 1 5
 			append n1 2 5
-			restart n1 5 1`, verdict: Invalid, property: outlast, detail: "n1 comes back with a log that ends at 1, and has had entries up to 2"},
+			restart n1 5 1`, verdict: Invalid, property: outlast, detail: "n1 restarts with a log that ends at 1, but had entries up to 2"},
 		{name: "a later leader may have replaced an entry, and the crash come before anybody said so", facts: `
 			vote n2 5 n2
 			append n1 1 5

@@ -400,7 +400,7 @@ func TestConfigJSON(t *testing.T) {
 	require.NoError(t, json.Unmarshal(text, &back))
 	assert.Equal(t, c, back)
 	assert.ErrorContains(t, json.Unmarshal([]byte(`{"Crash":["melt"]}`), &back), `unknown crash mode "melt"`)
-	assert.ErrorContains(t, json.Unmarshal([]byte(`{"Aftermath":"tears"}`), &back), `no aftermath "tears"`)
+	assert.ErrorContains(t, json.Unmarshal([]byte(`{"Aftermath":"tears"}`), &back), `unknown aftermath "tears"`)
 	assert.Equal(t, "?", disksim.Aftermath(99).String())
 	assert.Equal(t, "?", disksim.Mode(0).String())
 	assert.Equal(t, "?", disksim.Mode(99).String())
