@@ -23,31 +23,31 @@ func unknown(m map[string]int) {
 }
 
 func idle(m map[string]int) {
-	// want +1 mark "mark lets nothing through: no map-order here"
+	// want +1 mark "mark suppresses nothing: no map-order here"
 	//seedbed:ok map-order nothing to let through
 	_ = len(m)
 
 	// The rule is another one.
-	// want +1 mark "mark lets nothing through: no float here"
+	// want +1 mark "mark suppresses nothing: no float here"
 	//seedbed:ok float the wrong rule
 	for range m { // want map-order "range over"
 	}
 
 	// A line between the mark and what it means.
-	// want +1 mark "mark lets nothing through: no map-order here"
+	// want +1 mark "mark suppresses nothing: no map-order here"
 	//seedbed:ok map-order too far away
 
 	for range m { // want map-order "range over"
 	}
 
 	// A mark behind code is for its own line.
-	// want +1 mark "mark lets nothing through: no map-order here"
+	// want +1 mark "mark suppresses nothing: no map-order here"
 	_ = len(m)    //seedbed:ok map-order meant for the next line
 	for range m { // want map-order "range over"
 	}
 
 	// One of two is enough.
-	// want +2 mark "mark lets nothing through: no map-order here"
+	// want +2 mark "mark suppresses nothing: no map-order here"
 	//seedbed:ok map-order above
 	for range m { //seedbed:ok map-order beside
 	}

@@ -1,4 +1,4 @@
-// want +4 mark "mark lets nothing through: no sync here"
+// want +4 mark "mark suppresses nothing: no sync here"
 // want +4 mark "mark without a reason"
 
 //seedbed:ok-file wall-clock progress is shown to a person
