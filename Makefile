@@ -157,9 +157,10 @@ soak:
 mistakes:
 	$(GO) run ./tools/mistakes
 
-# How many seeds it takes to find each planted mistake, as docs/mutants.md tells.
+# The number of seeds needed to detect each injected bug. docs/mutants.md summarizes the report.
 mutants:
-	$(GO) run ./cmd/seedbed mutants --write docs/mutants.md
+	mkdir -p artefacts
+	$(GO) run ./cmd/seedbed mutants --write artefacts/mutants.md
 
 # Published bugs of old versions of etcd's Raft, found by ordinary sweeps, as docs/etcd-raft-bugs.md tells. ONLY=REGEXP looks for some of them.
 realworld:

@@ -50,7 +50,7 @@ var documents = func() []string {
 }()
 
 // generated are the pages that commands write.
-var generated = []string{"docs/mutants.md", "docs/etcd-raft-bugs.md"}
+var generated = []string{"docs/etcd-raft-bugs.md"}
 
 func TestExcerpts(t *testing.T) {
 	excerpt := func(t *testing.T, b block) {

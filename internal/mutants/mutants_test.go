@@ -66,18 +66,29 @@ func propertiesOf(t *testing.T, name string) []string {
 	return list
 }
 
-// TestPage keeps docs/mutants.md complete: it has each mutant there is, with its source as it is now, and no other.
+// TestPage keeps the summary in docs/mutants.md complete: it counts each model's mutants, and names the equivalent ones.
 func TestPage(t *testing.T) {
 	data, err := os.ReadFile(root + "/docs/mutants.md")
 	require.NoError(t, err)
 	mutants, err := Load(root, "seedbed")
 	require.NoError(t, err)
 	page := string(data)
+	all, detectable := map[string]int{}, map[string]int{}
 	for _, m := range mutants {
-		assert.Contains(t, page, "\n| "+m.Name+" |")
-		assert.Contains(t, page, fmt.Sprintf("\n**[%s](../%s)** %s  \nSource: %s\n", m.Name, m.Path, m.What, m.Source))
+		model, _, _ := strings.Cut(m.Name, "/")
+		for _, row := range []string{model, "all"} {
+			if all[row]++; m.Equivalent == "" {
+				detectable[row]++
+			}
+		}
+		if m.Equivalent != "" {
+			assert.Contains(t, page, fmt.Sprintf("[%s](../%s)", m.Name, m.Path))
+		}
 	}
-	assert.Equal(t, len(mutants), strings.Count(page, "\n**["), "it has some that are no more: make mutants")
+	for row, n := range all {
+		assert.Contains(t, page, fmt.Sprintf("\n| %s | %d | %d |", row, n, detectable[row]))
+	}
+	assert.Equal(t, 1+len(all), strings.Count(page, "\n| "), "a header and a row for each model")
 }
 
 const sample = `what: A leader
