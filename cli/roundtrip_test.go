@@ -185,7 +185,7 @@ func TestExplain(t *testing.T) {
 	require.Equal(t, 1, code, stderr.String())
 	for _, match := range []string{
 		`^test/stale seed=\d+  invalid always "linearizable": .*\n`,
-		`\n\S+ step \d+ +c\d asks for put \w "v\d+" \(#(\d+)\)\.\n`,
+		`\n\S+ step \d+ +c\d invokes put \w "v\d+" \(#(\d+)\)\.\n`,
 		`\n\S+ step \d+ +n1 receives put \w "v\d+" from c\d, and stores v\d+ in values\[\w\]`,
 		`\n\S+ step \d+ +c\d invokes get \w \(#(\d+)\), and receives the result at \S+ from n2: ok (absent|"v\d+")\.\n`,
 		`\n +When n2 answered #\d+, no other server had told it about #\d+\.\n`,
@@ -214,8 +214,8 @@ func TestExplainValue(t *testing.T) {
 	out.Reset()
 	require.Zero(t, cli.Run([]string{"explain", "raft/kv", "--seed", "7", "--value", "#3"}, &out, &stderr, registry), stderr.String())
 	told := out.String()
-	require.Regexp(t, `^raft/kv seed=7  valid\n\S+ step \d+ +c3 asks for .* \(#3\)\.\n`, told)
-	require.Regexp(t, `\n\S+ step \d+ +n\d gets Request\{#3 .* from c3`, told, "messages have the operation's name")
+	require.Regexp(t, `^raft/kv seed=7  valid\n\S+ step \d+ +c3 invokes .* \(#3\)\.\n`, told)
+	require.Regexp(t, `\n\S+ step \d+ +n\d receives Request\{#3 .* from c3`, told, "messages have the operation's name")
 	require.Regexp(t, `\n\S+ step \d+ +c3 receives the result of #3 from n\d: `, told)
 	out.Reset()
 	require.Zero(t, cli.Run([]string{"explain", file, "--value", "#3"}, &out, &stderr, registry), stderr.String())

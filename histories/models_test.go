@@ -162,7 +162,7 @@ func TestModels(t *testing.T) {
 
 		{"balances in a list", "bank", Options{}, []string{"invoke 0 read nil", "ok 0 read [10 10]", "invoke 0 transfer {:from 1 :to 0 :amount 5}", "ok 0 transfer {:from 1 :to 0 :amount 5}", "invoke 0 read nil", "ok 0 read [15 5]"}, "valid", ""},
 		{"balances in a list, half read", "bank", Options{}, []string{"invoke 0 read nil", "ok 0 read [10 10]", "invoke 0 read nil", "ok 0 read [15 10]"}, "wrong total", ""},
-		{"the money of all accounts", "jepsen-bank", Options{Initial: "10"}, []string{"invoke 0 read nil", "ok 0 read {0 10, 1 9}"}, "wrong total", "and not 20"},
+		{"the money of all accounts", "jepsen-bank", Options{Initial: "10"}, []string{"invoke 0 read nil", "ok 0 read {0 10, 1 9}"}, "wrong total", "does not add up to 20"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, r, err := check(t, c.model, rows(c.rows...), c.options)

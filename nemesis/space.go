@@ -161,9 +161,9 @@ func (s Space) Beyond(p Plan) error {
 		}
 		switch {
 		case !slices.Contains(s.Budget.Outside, name):
-			return fmt.Errorf("faults[%d]: a %s is not tolerated", i, name)
+			return fmt.Errorf("faults[%d]: %s is not tolerated", i, name)
 		case p.passing(e.Fault) != "":
-			return fmt.Errorf("faults[%d]: a %s is not tolerated in the core", i, name)
+			return fmt.Errorf("faults[%d]: %s is not tolerated in the core", i, name)
 		}
 	}
 	return nil

@@ -346,10 +346,10 @@ func TestSpacesThatMakeNoSense(t *testing.T) {
 		"keys x, y, but no kind of operation has one": func(s *Space) {
 			s.Keys, s.OpKinds = []string{"x", "y"}, []OpKind{{Kind: "tick", Weight: 1}}
 		},
-		`a role "next "; it should be a name that`:      func(s *Space) { s.Roles = []string{"leader", "next "} },
+		`a role "next "; it should be a name that`:                      func(s *Space) { s.Roles = []string{"leader", "next "} },
 		`a role "emitter", which belongs to the node that emits a fact`: func(s *Space) { s.Roles = []string{"emitter"} },
-		`a fact "raft.Voted"; it should be the name of`: func(s *Space) { s.Facts = []string{"raft.Voted"} },
-		"links from uniform 1ms–20ms":                   func(s *Space) { s.Links[0].Min, s.Links[0].Max = s.Links[0].Max, s.Links[0].Min },
+		`a fact "raft.Voted"; it should be the name of`:                 func(s *Space) { s.Facts = []string{"raft.Voted"} },
+		"links from uniform 1ms–20ms":                                   func(s *Space) { s.Links[0].Min, s.Links[0].Max = s.Links[0].Max, s.Links[0].Min },
 		"links from constant 2ns to constant 1ns": func(s *Space) {
 			s.ClientLinks = []Range[netsim.Link]{{netsim.Link{Latency: netsim.Latency{Min: 2}}, netsim.Link{Latency: netsim.Latency{Min: 1}}}}
 		},
@@ -364,7 +364,7 @@ func TestSpacesThatMakeNoSense(t *testing.T) {
 		"fault crash: windows of up to -1 times":      func(s *Space) { s.Faults[0].Stretch = -1 },
 		"fault crash: windows of up to 1000000 times": func(s *Space) { s.Faults[0].Stretch = 1_000_000 },
 		"fault crash: in a share of -1 ppm":           func(s *Space) { s.Faults[0].Share = -1 },
-		"a budget needs both a quorum and":                   func(s *Space) { s.Budget.Quorum = Majority },
+		"a budget needs both a quorum and":            func(s *Space) { s.Budget.Quorum = Majority },
 		`no fault "ring" can last forever`:            func(s *Space) { s.Budget = Budget{Majority, []string{"ring"}} },
 		`no fault "meteor" can last forever`:          func(s *Space) { s.Budget = Budget{Majority, []string{"meteor"}} },
 	} {
@@ -586,9 +586,9 @@ func TestBeyondTheBudget(t *testing.T) {
 	rot := func(id sim.NodeID) Event { return Event{Fault: BitRot{Target: Target{Node: id}}} }
 	for want, p := range map[string]Plan{
 		"": {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{rot(3), {Until: Forever, Fault: Isolate{Target{Node: 3}}}}},
-		"faults[0]: a bit_rot is not tolerated in the core": {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{rot(1)}},
-		"faults[0]: a wipe is not tolerated":                {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{{Fault: Wipe{Target: Target{Node: 3}}}}},
-		"core: n2 alone cannot make progress":               {Nodes: 3, Core: []sim.NodeID{2}},
+		"faults[0]: bit_rot is not tolerated in the core": {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{rot(1)}},
+		"faults[0]: wipe is not tolerated":                {Nodes: 3, Core: []sim.NodeID{1, 2}, Faults: []Event{{Fault: Wipe{Target: Target{Node: 3}}}}},
+		"core: n2 alone cannot make progress":             {Nodes: 3, Core: []sim.NodeID{2}},
 	} {
 		if err := s.Beyond(p); want == "" {
 			assert.NoError(t, err)
