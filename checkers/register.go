@@ -315,7 +315,7 @@ func (p *registerPass) extendLead(l *registerLead, ending uint64) {
 	}
 }
 
-// placeCall is the end of follow: a lead has taken a call.
+// placeCall is the end of extendLead: a lead has taken a call.
 func (p *registerPass) placeCall(l *registerLead, i int, ending uint64, over bool) {
 	d := &p.deeds[i]
 	l.value = p.values.valueAfter(d, l.value)

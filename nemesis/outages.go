@@ -46,7 +46,7 @@ func (o *outages) findContradiction(e Event) (why string) {
 	return ""
 }
 
-// findCrashContradiction is refuse for crashes.
+// findCrashContradiction is findContradiction for crashes.
 func (o *outages) findCrashContradiction(e Event, atOnce bool) (why string) {
 	whom := e.Fault.(aimed).whom()
 	first, last := whom.Node, whom.Node

@@ -9,7 +9,7 @@ import {el, time, grouped, count, shown, changeText, narrow} from "./text.js";
 // mount lists the steps that a search has found, or all; of one node and of one kind, if these are chosen.
 export function mount(root, trace, view) {
 	const {run} = view;
-	const choice = el("select", {"aria-label": "filter steps by node", change: () => view.filter(view.kind, Number(choice.value))});
+	const choice = el("select", {"aria-label": "steps of node", change: () => view.filter(view.kind, Number(choice.value))});
 	const told = el("span", {class: "quiet", role: "status"}), from = el("div", {class: "origin"});
 	const menu = el("div", {class: "kinds", role: "group", "aria-label": "kinds of steps"}), box = el("div", {class: "listed"});
 	let items = null, made = "", wanted = "", options = 0; // items: indexes; null for all steps
