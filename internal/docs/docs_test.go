@@ -38,15 +38,12 @@ const root = "../.."
 //
 // Others are for the reader only. The commands of a document are one session, which begins in the project's folder;
 // there the reader's module is ../mine, and the project, from there, ../seedbed.
-var documents = func() []string {
-	list := []string{"README.md", "CHANGELOG.md"}
-	pages, _ := filepath.Glob(filepath.Join(root, "docs", "*.md")) // the pattern is a good one
-	for _, page := range pages {
-		if name := "docs/" + filepath.Base(page); !slices.Contains(generated, name) {
-			list = append(list, name)
-		}
+var documents = func() (list []string) {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "models/*/README.md", "scenarios/*/README.md", "realworld/README.md", "realworld/*/README.md"} {
+		pages, _ := fs.Glob(os.DirFS(root), pattern) // the patterns are well-formed
+		list = append(list, pages...)
 	}
-	return list
+	return slices.DeleteFunc(list, func(name string) bool { return slices.Contains(generated, name) })
 }()
 
 // generated are the pages that commands write.
@@ -125,7 +122,7 @@ func TestReferences(t *testing.T) {
 		note(string(data))
 		return err
 	}))
-	for _, name := range documents {
+	for _, name := range slices.Concat(documents, generated) {
 		doc := read(t, name)
 		for _, m := range link.FindAllStringSubmatch(doc, -1) {
 			target := filepath.Join(filepath.Dir(name), m[1])
@@ -227,14 +224,14 @@ func module(t *testing.T, dir, doc string) {
 	}
 }
 
-// copied is a module of the project that a reader begins with.
-var copied = regexp.MustCompile(`cp -r (\S+)/\. \.\./mine`)
+// copied is a module of the project that a reader begins with, or whose spec a command sweeps.
+var copied = regexp.MustCompile(`cp -r (\S+)/\. \.\./mine|\$ seedbed sweep (realworld/\w+)/quickstart`)
 
 // fetch gets what such a module needs and the project does not, since the commands of a document have no network.
 func fetch(t *testing.T, doc string) {
 	for _, m := range copied.FindAllStringSubmatch(doc, -1) {
-		c := exec.Command("go", "list", "-deps", ".")
-		c.Dir = filepath.Join(root, m[1])
+		c := exec.Command("go", "list", "-deps", "./...")
+		c.Dir = filepath.Join(root, m[1]+m[2])
 		out, err := c.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 	}
@@ -254,7 +251,7 @@ func TestYourOwnRaft(t *testing.T) {
 	require.Less(t, lines, 300)
 }
 
-// TestSmallRaft keeps the promise in the title of its page.
+// TestSmallRaft holds its page to the length that it states.
 func TestSmallRaft(t *testing.T) {
 	list := blocks(read(t, "docs/small-raft.md"))
 	i := slices.IndexFunc(list, func(b block) bool { return b.name == "kv.go" })
