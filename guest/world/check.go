@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,6 +36,28 @@ func (w *World) Check() error {
 	}
 	return cmp.Or(w.checkChoice("restart", w.Restart, restarts), w.checkOutput(), w.checkPanicRules(), w.checkFaults(),
 		w.checkMaelstrom(), w.checkClients())
+}
+
+// checkProgramPath reports the slips that the go command would explain in terms of its own. file is where program would be as a path.
+func (w *World) checkProgramPath(field, program, file string) error {
+	isPath := strings.HasPrefix(program, ".") || filepath.IsAbs(program) || strings.HasSuffix(program, ".wasm")
+	_, missing := os.Stat(file)
+	switch {
+	case isPath && missing != nil && !strings.Contains(program, "..."):
+		return w.errorAt(field, "%s does not exist; name a main package relative to this file, for example: ./cmd/server", file)
+	case missing == nil && strings.HasSuffix(program, ".go"):
+		return w.errorAt(field, "%s is a file; name its package: %s", program, strings.TrimSuffix("./"+filepath.ToSlash(filepath.Dir(program)), "/."))
+	case missing == nil && !isPath && !w.isImportPath(program):
+		return w.errorAt(field, "a directory needs a leading dot: ./%s", program)
+	}
+	return nil
+}
+
+// isImportPath reports whether the go command finds a package of this name, as in a module that is named like a directory in it.
+func (w *World) isImportPath(program string) bool {
+	list := exec.Command("go", "list", "-find", "--", program)
+	list.Dir = w.Folder
+	return list.Run() == nil
 }
 
 // checkChoice accepts the empty value, which stands for the default.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -96,12 +97,25 @@ func (w *World) addClients(r *harness.Run, contact func(a, b sim.NodeID)) harnes
 	}
 }
 
+// describeOtherPorts points to a wrong port in the spec: the program listens, but elsewhere.
+func (c *client) describeOtherPorts(id sim.NodeID) string {
+	node, ok := c.run.World.Node(id).(sim.Inspector)
+	if !ok {
+		return ""
+	}
+	state, _ := node.Inspect().(guest.State)
+	if len(state.Listens) == 0 || slices.Contains(state.Listens, c.world.Clients.Port) {
+		return ""
+	}
+	return fmt.Sprintf(" (clients.port is %d, and it listens on %s)", c.world.Clients.Port, strings.Trim(fmt.Sprint(state.Listens), "[]"))
+}
+
 // describeResponses lists what the client last got from each server.
 func (c *client) describeResponses() string {
 	var list []string
 	for i, told := range c.told {
 		if id := sim.NodeID(i + 1); told != "" && (!c.probing || id == c.server) {
-			list = append(list, fmt.Sprintf("%s responds with %s", c.run.Name(id), excerpt(told)))
+			list = append(list, fmt.Sprintf("%s: %s%s", c.run.Name(id), excerpt(told), c.describeOtherPorts(id)))
 		}
 	}
 	return cmp.Or(strings.Join(list, "; "), "it has no response yet")

@@ -231,10 +231,14 @@ func TestUnknownPlaceholdersInArgumentsGetAWarning(t *testing.T) {
 
 func TestMissingFilesAreErrorsOfTheirField(t *testing.T) {
 	for text, want := range map[string]string{
-		"program: ./nowhere\nnodes: 1":     "line 1: program: ",
-		head + "files:\n  /etc/a: nowhere": "line 4: files./etc/a: ",
+		"program: habits\nnodes: 1":         "line 1: program: a directory needs a leading dot: ./habits",
+		"program: habits/main.go\nnodes: 1": "line 1: program: habits/main.go is a file; name its package: ./habits",
+		"program: ./nowhere\nnodes: 1":      "line 1: program: ",
+		head + "files:\n  /etc/a: nowhere":  "line 4: files./etc/a: ",
 	} {
-		_, err := mustReadText(t, text).Scenario(t.Context(), os.Stderr)
+		w := mustReadText(t, text)
+		w.Folder = "testdata"
+		_, err := w.Scenario(t.Context(), os.Stderr)
 		assert.ErrorContains(t, err, want)
 	}
 }

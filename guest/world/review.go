@@ -101,8 +101,12 @@ func (w *World) reviewRules(t *harness.Tally, never []string) (remarks []harness
 
 func (w *World) reviewClients(t *harness.Tally, never []string) (remarks []harness.Remark) {
 	c := w.Clients
-	if len(c.Operations) == 0 || c.Body != nil {
+	switch {
+	case c.Body != nil || len(c.Operations) == 0 && c.Port == 0:
 		return nil
+	case len(c.Operations) == 0:
+		return []harness.Remark{{Fails: t.Seeds >= harness.MinSeeds, Summary: "clients have no operations",
+			Detail: w.describeField("clients") + ": there is a port but no operations, so no client ran"}}
 	}
 	has := func(is func(o operation) bool) bool {
 		return slices.ContainsFunc(c.model().operations, func(o operation) bool {

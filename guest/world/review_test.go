@@ -123,6 +123,11 @@ func TestPanicsCanBeAllowed(t *testing.T) {
 	}
 }
 
+func TestAWrongPortIsNamed(t *testing.T) {
+	tally := sweepHabits(t, "nodes: 1\nargs: 'listen=:81'\nrecovery: 5s\nclients: {port: 80, operations: {put: PUT /}}", 1)
+	assert.Contains(t, tally.Scenario.RunSeed(1, harness.Options{}).Detail, "(clients.port is 80, and it listens on 81)")
+}
+
 func TestRecoveredPanicsAreReported(t *testing.T) {
 	tally := sweepHabits(t, "nodes: 1\nargs: ['print=http: panic serving 10.0.0.2:4711: index 3 out of range']", 1)
 	assert.True(t, tally.AsExpected())
@@ -152,6 +157,7 @@ func TestNodesThatNeverCommunicateAreNoPass(t *testing.T) {
 
 func TestOperationsThatCheckNothingAreReported(t *testing.T) {
 	for operations, want := range map[string][]string{
+		"": {"clients have no operations"},
 		"    put: PUT /{key}\n    get: GET /{key}":          nil,
 		"    get: GET /{key}\n    delete: DELETE /{key}":    {"nothing was written"},
 		"    read: GET /{key}\n  model: set":                {"nothing was written"},

@@ -89,9 +89,8 @@ func (w *World) openProgram(ctx context.Context, field, program string, inputs d
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(w.Folder, program)
 	}
-	isPath := strings.HasPrefix(program, ".") || filepath.IsAbs(program) || strings.HasSuffix(program, ".wasm")
-	if _, err := os.Stat(file); isPath && !strings.Contains(program, "...") && err != nil {
-		return nil, nil, w.errorAt(field, "%s does not exist; name a main package relative to this file, for example: ./cmd/server", file)
+	if err := w.checkProgramPath(field, program, file); err != nil {
+		return nil, nil, err
 	}
 	if !strings.HasSuffix(program, ".wasm") {
 		built, err := build.Build(ctx, build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Stderr: progress})

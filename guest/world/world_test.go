@@ -149,7 +149,7 @@ func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
 		return serve(store{}, 1, nil)(id)
 	})
 	assert.Equal(t, checkers.Valid, result.Verdict, result.Detail)
-	assert.Contains(t, runWithoutFaults(w, fails).Detail, "is not served: n1 responds with 500; n2 responds with 500")
+	assert.Contains(t, runWithoutFaults(w, fails).Detail, "is not served: n1: 500; n2: 500")
 }
 
 // scenarioOfServers has servers in Go in place of the world's program, and no faults.
