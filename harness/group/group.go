@@ -11,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -166,6 +167,9 @@ func (g *Group) watch(sample replicated.Member) {
 	if _, ok := sample.(replicated.Yielding); ok {
 		g.watchQuorums()
 	}
+	if _, ok := sample.(replicated.Halting); ok {
+		monitor.WatchHalts(r, monitor.Is[replicated.Stopped])
+	}
 	leaders, leader := int64(0), sim.Nobody
 	r.World.Watch(func(s *sim.Step) {
 		log.tell(s.Node, s.Payload)
@@ -213,8 +217,10 @@ func (g *Group) countsWhatIsThere(leader sim.NodeID, counts *checkers.Property) 
 				leader, l.Term(), id, match, log.TermOf(match), has.Last(), has.TermOf(match))
 			return
 		}
+		if match > 0 {
+			counts.Hold()
+		}
 	}
-	counts.Hold()
 }
 
 // lost reports whether a member counts on what was on a disk that its node has no more.

@@ -21,6 +21,9 @@ type Options struct {
 	CheckQuorum bool
 	// MaxBatch bounds the entries of one message.
 	MaxBatch int
+	// Limit is the size that the plan's fault odd_limits asks for, or 0. MaxBatch has this size then. Use it for the protocol's
+	// other limits as well, such as windows and chunks: bugs at boundaries hide behind round numbers.
+	Limit int
 	// Beside is a node that no fault strikes, if the protocol has one: see Protocol.Beside. It comes behind the clients.
 	Beside sim.NodeID
 	// Disk is how many empty disks this node has got since the run began. A member on such a disk has forgotten what it promised: it may
@@ -46,6 +49,9 @@ func Draw(r *harness.Run, l Limits) Options {
 		Spared:          spared(r),
 		Seed:            r.Plan.Seed,
 		Beside:          r.Plan.ClientNode(r.Plan.Clients + 1),
+	}
+	if o.Limit = oddLimit(r.Plan); o.Limit > 0 {
+		o.MaxBatch = o.Limit
 	}
 	if disturbed(r.Plan) {
 		o.PreVote, o.CheckQuorum = true, true

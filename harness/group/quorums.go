@@ -8,6 +8,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/models/replicated"
+	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -26,6 +27,9 @@ type deafness struct {
 // deaf. The one after that finds nobody, and comes within its patience again.
 func (g *Group) watchQuorums() {
 	steps := g.run.Checks.Always("a leader without a quorum steps down")
+	if !slices.ContainsFunc(g.run.Plan.Faults, cutsLinks) {
+		steps.Waive()
+	}
 	deaf, ids := make([]deafness, g.run.Plan.Nodes+1), g.run.Servers()
 	var look func()
 	look = func() {
@@ -35,6 +39,15 @@ func (g *Group) watchQuorums() {
 		g.run.World.At(g.run.World.Now().Add(g.limits.Election), look)
 	}
 	g.run.World.At(clock.Time(g.limits.Election), look)
+}
+
+func cutsLinks(e nemesis.Event) bool {
+	switch e.Fault.(type) {
+	case nemesis.Partition, nemesis.Isolate:
+		return true
+	default:
+		return false
+	}
 }
 
 func (g *Group) lookAtQuorum(id sim.NodeID, d *deafness, steps *checkers.Property) {
@@ -47,8 +60,12 @@ func (g *Group) lookAtQuorum(id sim.NodeID, d *deafness, steps *checkers.Propert
 	patience := m.(replicated.Yielding).Patience()
 	elapsed, idle := g.run.World.Idle(id)
 	switch {
-	case !deaf || patience == 0:
+	case patience == 0:
+		steps.Waive() // this deployment does not check its quorum
+		return
+	case !deaf:
 		*d = deafness{}
+		return
 	case !idle:
 	case d.term != m.Term() || d.from < since:
 		*d = deafness{term: m.Term(), from: g.run.World.Now(), elapsed: elapsed}

@@ -69,9 +69,19 @@ func eachRecordOnce(p nemesis.Plan) error {
 // offsets refuses plans whose reads begin nowhere.
 func offsets(p nemesis.Plan) error {
 	return harness.ArgsAre(p, "an offset from 0 on", func(op nemesis.Op) bool {
-		_, err := strconv.ParseUint(op.Arg, 10, 63)
+		_, _, err := readRange(op.Arg)
 		return op.Kind == "append" || err == nil
 	})
+}
+
+// readRange parses the argument of a read: an offset, and optionally the most records to return, as in "7" or "7+3".
+func readRange(arg string) (offset, count uint64, err error) {
+	first, limit, limited := strings.Cut(arg, "+")
+	if offset, err = strconv.ParseUint(first, 10, 63); err != nil || !limited {
+		return offset, 16, err
+	}
+	count, err = strconv.ParseUint(limit, 10, 63)
+	return offset, count, err
 }
 
 func logOp(o nemesis.Op) replicated.LogOp {
@@ -79,12 +89,11 @@ func logOp(o nemesis.Op) replicated.LogOp {
 	case "append":
 		return replicated.LogOp{Kind: replicated.LogAppend, Record: fmt.Sprintf("c%d/%s", o.Client, o.Value)}
 	case "read", "scan":
-		op := replicated.LogOp{Kind: replicated.LogRead, Count: 16}
-		offset, err := strconv.ParseUint(o.Arg, 10, 64)
+		offset, count, err := readRange(o.Arg)
 		if err != nil {
 			panic("group: the offset of " + o.String() + " is no number")
 		}
-		op.Offset = offset
+		op := replicated.LogOp{Kind: replicated.LogRead, Offset: offset, Count: count}
 		if o.Kind == "read" {
 			op.Via = replicated.ViaReadIndex
 		}

@@ -1,20 +1,19 @@
 package group
 
 import (
-	"slices"
-
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
-	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // watchVotes checks what members owe each other by their votes: see replicated.Voting.
 func (g *Group) watchVotes() {
 	votes := checkers.NewVotes(g.run.Checks, g.run.Plan.Nodes)
-	if !slices.ContainsFunc(g.run.Plan.Faults, reboots) {
+	if !monitor.Reboots(g.run.Plan) {
 		g.run.Checks.Always("terms and entries outlast crashes").Waive()
 	}
+	losses := monitor.NewLosses(g.run)
 	grows := g.run.Checks.Always("what a member knows to be committed only grows")
 	committed := make([]uint64, g.run.Plan.Nodes+1)            // in this incarnation
 	members := make([]*replicated.Members, g.run.Plan.Nodes+1) // as each has stated last; nil: it does not
@@ -47,7 +46,7 @@ func (g *Group) watchVotes() {
 			grows.Hold()
 		case replicated.Recovered:
 			committed[s.Node] = 0
-			if g.damaged(s.Node) {
+			if losses.AtBoot(s.Node) {
 				votes.Forget(s.Node)
 			}
 			votes.Restart(s.Node, f.Term, f.LastIndex)
@@ -60,20 +59,9 @@ func (g *Group) watchVotes() {
 	})
 }
 
-func reboots(e nemesis.Event) bool {
-	_, ok := e.Fault.(nemesis.Crash)
-	return ok && e.Until != nemesis.Forever
-}
-
 // seesVote looks at the vote in a member's memory. One that its disk has stopped may have none.
 func (g *Group) seesVote(id sim.NodeID, votes *checkers.Votes) {
 	if m := g.member(id); !g.halted(id) {
 		votes.Sees(id, m.Term(), m.(replicated.Voting).Vote())
 	}
-}
-
-// damaged reports whether a member's disk has lost what was synced: no protocol owes what it cannot know any more.
-func (g *Group) damaged(id sim.NodeID) bool {
-	disk := g.run.Disk(id)
-	return disk != nil && disk.Stats().Damaged()
 }

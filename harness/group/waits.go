@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -111,10 +112,15 @@ func (g *Group) runs(id sim.NodeID) bool {
 	return g.run.World.Up(id) && !g.run.World.Paused(id) && !g.halted(id)
 }
 
-// halted reports whether a member's disk has stopped it.
+// halted reports whether a member has stopped, for whatever reason.
 func (g *Group) halted(id sim.NodeID) bool {
 	m, ok := g.member(id).(replicated.Halting)
 	return ok && g.run.World.Up(id) && m.Halted()
+}
+
+// haltedByDisk reports whether a member has stopped, and an injected fault of its disk explains that. No other halt is excused.
+func (g *Group) haltedByDisk(id sim.NodeID) bool {
+	return g.halted(id) && monitor.DiskHasFailed(g.run, id)
 }
 
 // core lists the members that must make progress.
@@ -125,7 +131,7 @@ func (g *Group) core() []sim.NodeID {
 
 // coreOf is the core as a leader takes the group to be, or nobody. Who was stopped by its disk counts as failed.
 func (g *Group) coreOf(leader sim.NodeID) []sim.NodeID {
-	core := slices.DeleteFunc(g.run.Core(), g.halted)
+	core := slices.DeleteFunc(g.run.Core(), g.haltedByDisk)
 	if leader != sim.Nobody {
 		if m, ok := g.member(leader).(replicated.Changing); ok {
 			members := m.Members()
@@ -232,6 +238,8 @@ func (g *Group) text() string {
 		switch {
 		case !g.run.World.Up(id):
 			text = append(text, fmt.Sprintf("%s is down", id))
+		case g.halted(id):
+			text = append(text, fmt.Sprintf("%s has halted without a disk fault", id))
 		case m.Leader() == sim.Nobody:
 			text = append(text, fmt.Sprintf("%s follows nobody in term %d", id, m.Term()))
 		case m.Leader() == id:
@@ -258,13 +266,13 @@ func (g *Group) state(id sim.NodeID) string {
 	}
 }
 
-// stopped is the one excuse: disks have stopped members, and no member that runs reaches a quorum of such. Nobody boots in
-// the quiet tail, and what is cut then is cut for ever, so that it stays so.
+// stopped is the one excuse: disk faults have halted members, and no member would reach a quorum even if all other halted
+// members ran. Nobody boots in the quiet tail, and what is cut then is cut for ever, so that it stays so.
 func (g *Group) stopped() harness.Excuse {
 	return harness.Excuse{Name: "disk errors have left no quorum", Holds: func() bool {
 		stopped := false
 		for _, id := range g.run.Servers() {
-			stopped = stopped || g.halted(id)
+			stopped = stopped || g.haltedByDisk(id)
 			if g.decides(id, func(other sim.NodeID) bool { return g.reaches(id, other) }) {
 				return false
 			}
@@ -273,8 +281,9 @@ func (g *Group) stopped() harness.Excuse {
 	}}
 }
 
-// reaches reports whether two members run and can exchange messages.
+// reaches reports whether the injected faults let two members run and exchange messages.
 func (g *Group) reaches(id, other sim.NodeID) bool {
-	net := g.run.Net
-	return g.runs(id) && g.runs(other) && (other == id || net.Whole(id, other) && net.Whole(other, id))
+	w, net := g.run.World, g.run.Net
+	spared := func(id sim.NodeID) bool { return w.Up(id) && !w.Paused(id) && !g.haltedByDisk(id) }
+	return spared(id) && spared(other) && (other == id || net.Whole(id, other) && net.Whole(other, id))
 }

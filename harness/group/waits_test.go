@@ -182,6 +182,36 @@ func TestDisksThatLeaveNoQuorumAreAnExcuse(t *testing.T) {
 	}
 }
 
+// quitter is a member that halts at boot, whatever its disk does.
+type quitter struct {
+	*raft.Raft
+	quits, says bool
+}
+
+func (n *quitter) Start(env sim.Env) {
+	n.Raft.Start(env)
+	if n.quits = env.ID() == 3; n.quits && n.says {
+		env.Emit(raft.Stopped{Err: "senseless record"})
+	}
+}
+
+func (n *quitter) Halted() bool { return n.quits || n.Raft.Halted() }
+
+// The other two members are a quorum, so only the halt itself shows the bug.
+func TestAHaltWithoutADiskFaultIsNoExcuse(t *testing.T) {
+	for says, want := range map[bool]struct{ property, detail string }{
+		true:  {`always "a node halts only after a disk error"`, "senseless record"},
+		false: {`eventually "all follow one leader"`, "n3 has halted without a disk fault"},
+	} {
+		s := Election("test/quitter", "A member that halts for no reason.", onRaft(func(c raft.Config) sim.Node {
+			return &quitter{Raft: alone(c).(*raft.Raft), says: says}
+		}))
+		r := s.Run(s.Calm(3), harness.Options{})
+		require.Equal(t, want.property, r.Property)
+		require.Contains(t, r.Detail, want.detail)
+	}
+}
+
 // A plan that was cut down to no operation still has those of the quiet tail, and their facts.
 func TestPlansWithoutOperations(t *testing.T) {
 	for _, s := range []*harness.Scenario{keyValues, logService} {

@@ -46,10 +46,11 @@ var rules = []rule{
 	{pkg: "export", ours: "trace checkers sim clock"}, // never a scenario
 	{pkg: "report", ours: "trace nemesis sim clock"},
 	{pkg: "histories", ours: "checkers sim clock internal/charset", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
-	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock internal/pulse"},          // never a model
-	{pkg: "harness/group", ours: "harness models/replicated checkers nemesis netsim trace sim clock"}, // any replicated log, and no protocol
-	{pkg: "internal/monitor", ours: "harness netsim sim"},
-	{pkg: "scenarios/*", ours: "harness harness/group models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor"},
+	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock internal/pulse"},                           // never a model
+	{pkg: "harness/group", ours: "harness models/replicated checkers nemesis netsim trace sim clock internal/monitor"}, // any replicated log, and no protocol
+	{pkg: "internal/monitor", ours: "harness nemesis netsim sim"},
+	{pkg: "internal/logcheck", ours: "internal/monitor harness models/raft models/replicated checkers nemesis sim"},
+	{pkg: "scenarios/*", ours: "harness harness/group models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck"},
 	{pkg: "scenarios", ours: "harness scenarios/*"},
 
 	{pkg: "live", ours: "sim clock"}, // the real world, for any model

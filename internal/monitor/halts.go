@@ -14,7 +14,12 @@ import (
 // reboots in runs with faults.
 func WatchHalts(r *harness.Run, isHalt func(f sim.Fact) bool) {
 	justified := r.Checks.Always("a node halts only after a disk error")
+	if !Reboots(r.Plan) {
+		justified.Waive()
+	}
 	incarnations := make([]uint32, r.Plan.Nodes+1)
+	// A refused write leaves the disk as it was, so it explains no halt of a later incarnation.
+	refused, spent := make([]int, r.Plan.Nodes+1), make([]int, r.Plan.Nodes+1)
 	r.World.Watch(func(s *sim.Step) {
 		if int(s.Node) > r.Plan.Nodes {
 			return
@@ -23,10 +28,14 @@ func WatchHalts(r *harness.Run, isHalt func(f sim.Fact) bool) {
 		for scoped, ok := fact.(sim.Scoped); ok; scoped, ok = fact.(sim.Scoped) {
 			fact = scoped.Inner
 		}
+		if s.Incarnation != incarnations[s.Node] {
+			spent[s.Node] = refused[s.Node]
+		}
 		if isHalt(fact) {
-			disk := r.Disk(s.Node).Stats()
-			failed := disk.SyncErrors+disk.ReadErrors+disk.Refused+disk.ReadOnly > 0 || disk.Damaged()
-			justified.Check(failed, func() string { return fmt.Sprintf("%v halts, and its disk has had no error: %+v", s.Node, fact) })
+			refused[s.Node] = r.Disk(s.Node).Stats().Refused
+			justified.Check(mayHaveLostData(r, s.Node) || refused[s.Node] > spent[s.Node], func() string {
+				return fmt.Sprintf("%v halts, and no disk error explains it: %+v", s.Node, fact)
+			})
 		} else if s.Incarnation > max(1, incarnations[s.Node]) && len(r.Plan.Faults) > 0 {
 			justified.Hold()
 		}
