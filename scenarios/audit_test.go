@@ -19,31 +19,6 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// pending are invariants that fail the audit and are being fixed, as "scenario family: name".
-var pending = []string{
-	"commit: entries outlast a crash",
-	"commit: money is neither made nor lost",
-	"consensus: a history has all that its epoch began with",
-	"consensus: a log has all that its view began with",
-	"consensus: a member goes back to no earlier epoch",
-	"consensus: a replica goes back to no view before one that it has promised itself to",
-	"consensus: all agree who decides in a slot",
-	"consensus: an acceptor keeps its promises",
-	"consensus: an epoch begins once all that was before it is committed",
-	"consensus: an epoch has one group",
-	"consensus: nobody comes to an epoch without all that was before it",
-	"disk: errors are reported of disks that fail",
-	"lease: a leader has all entries committed in earlier terms",
-	"lease: only those are refused whose time is over",
-	"raft: a leader changes the group once it has committed an entry of its term",
-	"sharedlog: a storage node remembers which epochs it has sealed",
-}
-
-func withoutPending(s string, names []string) []string {
-	family, _, _ := strings.Cut(s, "/")
-	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(pending, family+": "+name) })
-}
-
 // auditSeeds is the least number of seeds that the audit runs. Some invariants are registered only under options that a
 // seed draws.
 const auditSeeds = 8
@@ -55,7 +30,7 @@ func TestEveryInvariantChecksACase(t *testing.T) {
 	audits := make([]audit, len(all))
 	for i, s := range all {
 		audits[i].scenario = s
-		for _, name := range withoutPending(s.Name, audits[i].run()) {
+		for _, name := range audits[i].run() {
 			t.Errorf("%s: %q has no case in %d seeds", s.Name, name, harness.MinSeeds)
 		}
 	}
@@ -81,7 +56,7 @@ func TestEveryInvariantChecksACase(t *testing.T) {
 // list would satisfy TestEveryInvariantChecksACase.
 func TestEmptyRunsHaveNoCases(t *testing.T) {
 	for _, s := range scenarios.Catalogue().All() {
-		for _, name := range withoutPending(s.Name, casesOfEmptyRun(s)) {
+		for _, name := range casesOfEmptyRun(s) {
 			t.Errorf("%s: %q counts a case in an empty run", s.Name, name)
 		}
 	}

@@ -22,8 +22,8 @@ type session struct {
 	beats uint64
 
 	// These are by the clock of this member, and no part of the replicated state.
-	heard time.Duration // when the last heartbeat was applied
-	asked time.Duration // when this member has asked for the end of the session
+	heard time.Duration `sim:"aside"` // when the last heartbeat was applied
+	asked time.Duration `sim:"aside"` // when this member has asked for the end of the session
 }
 
 // place is one in the queue for a lock.

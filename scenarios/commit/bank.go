@@ -51,12 +51,14 @@ type bank struct {
 	contents func(account string) []commit.Entry // what its party has in the end
 	open     func() (transactions int)           // that some node cannot forget yet
 
+	asked map[string][]commit.Change // by the name of a transfer: what it asks of its accounts
+
 	refused, one func() // situations
 }
 
 func open(r *harness.Run) *bank {
 	b := &bank{
-		watch: newWatch(r), limits: limitsOf(r.Plan),
+		watch: newWatch(r), limits: limitsOf(r.Plan), asked: make(map[string][]commit.Change),
 		refused: r.Situation("a transaction is asked for again, since another was in its way"),
 		one:     r.Situation("both accounts of a transfer are at one party"),
 	}
@@ -120,11 +122,12 @@ func (b *bank) do(p *sim.Proc, t teller, op nemesis.Op, name string, patience ti
 			for i, account := range changed {
 				changes[slices.Index(looks, account)].Entry = commit.Entry{Name: name, Amount: amount * int64(2*i-1)}
 			}
+			b.asked[name] = changes
 			fate = t.Do(changes, patience)
 		}
 		switch {
 		case fate == commit.IsCommitted:
-			if op.Kind == "total" && b.run.Scenario.Anomaly == "" { // where parties decide differently, a sum may show it first
+			if op.Kind == "total" && b.kept != nil {
 				b.kept.Check(sum == 0, func() string { return fmt.Sprintf("all accounts together have %d, and began with 0", sum) })
 			}
 			operation.OK(append(seen, txn[len(looks):]...))
@@ -176,6 +179,57 @@ func (b *bank) judge() {
 			}
 		}
 	}
+	b.checkEntries()
+	b.checkReads()
 	report := checkers.Transactions(checkers.TxnOptions{Level: checkers.StrictSerializable}, b.run.World.History())
 	b.run.Checks.Add("transactions are strictly serializable", report.Result())
+}
+
+// checkEntries checks that accounts have exactly the entries that clients asked for, once each, and that every transfer is in
+// both of its accounts or in neither, even if its client never learned the outcome.
+func (b *bank) checkEntries() {
+	whole := b.run.Checks.Always("accounts have whole transfers, as clients asked for them")
+	count := make(map[string]int) // entries by transfer
+	var names []string
+	for _, account := range accounts {
+		for i, e := range b.contents(account) {
+			// A change names the entries that were there before it, and so fits one place only.
+			if !slices.Contains(b.asked[e.Name], commit.Change{Account: account, Seen: i, Entry: e}) {
+				whole.Violatef("entry %d of account %s is %+v, and its client asked for %+v", i+1, account, e, b.asked[e.Name])
+				return
+			}
+			count[e.Name]++
+			names = append(names, e.Name)
+		}
+	}
+	if b.open() > 0 {
+		return // a request that its client gave up on has arrived late
+	}
+	for _, name := range names {
+		whole.Check(count[name] == 2, func() string { return fmt.Sprintf("transfer %s is in one of its two accounts", name) })
+	}
+}
+
+// checkReads checks that accounts still begin with the entries that committed transactions have read.
+func (b *bank) checkReads() {
+	final := make(map[string][]string)
+	for _, account := range accounts {
+		for _, e := range b.contents(account) {
+			final[account] = append(final[account], e.Name)
+		}
+	}
+	stays := b.run.Checks.Always("what a committed transaction has read stays")
+	for _, op := range b.run.World.History() {
+		txn, _ := op.Output.(checkers.Txn)
+		for _, m := range txn {
+			read, ok := m.(checkers.TextRead)
+			if !ok || len(read.List) == 0 {
+				continue
+			}
+			has := final[read.Key]
+			stays.Check(len(has) >= len(read.List) && slices.Equal(has[:len(read.List)], read.List), func() string {
+				return fmt.Sprintf("%s has read %v in account %s, which ends up with %v", b.run.Name(op.Client), read.List, read.Key, has)
+			})
+		}
+	}
 }

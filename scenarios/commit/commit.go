@@ -127,6 +127,9 @@ func buildTwoPhase(r *harness.Run, alone time.Duration) {
 	})
 	c := commit.Config{Answer: b.limits.answer, Alone: alone * b.limits.answer}
 	b.serve(func() sim.Node { return commit.NewCoordinator(c) }, func() sim.Node { return commit.NewParty(c) })
+	if ballots := watchBallots(r); alone == 0 { // a party that decides by itself breaks its promise on purpose
+		ballots.watchPresumedAbort()
+	}
 }
 
 func buildThreePhase(r *harness.Run) {
@@ -134,6 +137,9 @@ func buildThreePhase(r *harness.Run) {
 	c := commit.Config{Answer: b.limits.answer}
 	b.watchSuccessors(time.Duration(r.Plan.Nodes+1) * 6 * b.limits.answer) // each party may have its turn, and crash as well
 	b.serve(func() sim.Node { return commit.NewThreePhaseCoordinator(c) }, func() sim.Node { return commit.NewThreePhaseParty(c) })
+	if ballots := watchBallots(r); r.Scenario.Anomaly == "" { // a partition breaks this rule first, and then the decision
+		ballots.watchPreCommits()
+	}
 }
 
 // serve adds coordinators, parties and clients.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/commit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -14,6 +15,9 @@ import (
 func (w *watch) watchCrashes() {
 	r := w.run
 	outlasts := r.Checks.Always("entries outlast a crash")
+	if !monitor.Reboots(r.Plan) {
+		outlasts.Waive()
+	}
 	dead := r.Checks.Sometimes("a coordinator died before it had decided")
 	waited := r.Checks.Sometimes("a party was in doubt while its coordinator was down")
 	recovered := r.Checks.Sometimes("a party recovered in doubt")
@@ -31,9 +35,10 @@ func (w *watch) watchCrashes() {
 			}
 		case commit.Recovered:
 			entries := w.recovers(s.Node.String(), f)
-			outlasts.Check(f.Entries == entries, func() string {
-				return fmt.Sprintf("%v has %d entries after a crash, and had %d", s.Node, f.Entries, entries)
-			})
+			if f.Entries != entries {
+				outlasts.Violatef("%v has %d entries after a crash, and had %d", s.Node, f.Entries, entries)
+			}
+			outlasts.HoldFor(entries)
 			if len(f.Doubts) > 0 {
 				recovered.Hold()
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/commit"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
@@ -72,6 +73,7 @@ func buildReplicated(r *harness.Run) {
 		}
 		return transactions
 	}
+	group.WatchInside(r)
 	replaced := r.Checks.Sometimes("a coordinator was replaced when transactions were open")
 	without := r.Checks.Sometimes("a transaction was decided when a node was gone for ever")
 	r.World.Watch(func(s *sim.Step) {
@@ -99,4 +101,35 @@ func buildReplicated(r *harness.Run) {
 		return entries
 	}
 	b.work(func(p *sim.Proc, _ int) teller { return commit.NewGroupClient(p, c, home) })
+	watchGroupVotes(r)
+}
+
+// watchGroupVotes checks that the group that coordinates commits only what every party that was asked has promised.
+func watchGroupVotes(r *harness.Run) {
+	unanimous := r.Checks.Always(allVoted)
+	asked, promised := make(map[commit.Tx][]string), make(map[commit.Tx][]string) // names of groups
+	add := func(to map[commit.Tx][]string, tx commit.Tx, party string) {
+		if !slices.Contains(to[tx], party) {
+			to[tx] = append(to[tx], party)
+		}
+	}
+	monitor.Sends(r, func(p *sim.Packet) {
+		to, _ := p.Msg.(sim.Scoped)
+		if req, ok := to.Inner.(*replicated.Request); ok && req.Op.(commit.Op).Kind == commit.Promise {
+			add(asked, req.Op.(commit.Op).Tx, to.Scope)
+		}
+	})
+	sim.On(r.World, func(_ *sim.Step, of sim.Scoped) {
+		switch f := of.Inner.(type) {
+		case commit.Promised:
+			add(promised, f.Tx, of.Scope)
+		case commit.Decided:
+			missing := func(party string) bool { return !slices.Contains(promised[f.Tx], party) }
+			if f.Committed {
+				unanimous.Check(len(promised[f.Tx]) > 0 && !slices.ContainsFunc(asked[f.Tx], missing), func() string {
+					return fmt.Sprintf("%v is committed; %v were asked, and %v have promised", f.Tx, asked[f.Tx], promised[f.Tx])
+				})
+			}
+		}
+	})
 }

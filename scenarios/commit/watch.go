@@ -6,7 +6,9 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/commit"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -16,7 +18,8 @@ type watch struct {
 	parties map[string]*party // by their names: those of nodes, or of groups
 	ends    map[commit.Tx]end // the first that somebody stated
 
-	alike, back, kept *checkers.Property
+	alike, back *checkers.Property
+	kept        *checkers.Property // nil in demonstrations: where parties decide differently, a sum may show it first
 }
 
 // party is what one has stated.
@@ -46,8 +49,11 @@ func newWatch(r *harness.Run) *watch {
 		run: r, parties: make(map[string]*party), ends: make(map[commit.Tx]end),
 		alike: r.Checks.Always(decideAlike),
 		back:  r.Checks.Always("no party goes back on a decision"),
-		kept:  r.Checks.Always("money is neither made nor lost"),
 	}
+	if r.Scenario.Anomaly == "" {
+		w.kept = r.Checks.Always("money is neither made nor lost")
+	}
+	monitor.WatchHalts(r, monitor.Is[replicated.Stopped])
 	last := sim.Nobody // that has promised something
 	r.World.Watch(func(s *sim.Step) {
 		fact, who := s.Payload, s.Node.String()

@@ -1,11 +1,13 @@
 package consensus
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/journal"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -24,7 +26,9 @@ type acceptors struct {
 	slots    []*slot             // by index; nil: nobody has accepted anything there
 	chosen   uint64              // all slots up to here are
 
-	keeps, elected, one, counted, stays, agree *checkers.Property
+	losses *monitor.Losses
+
+	keeps, elected, one, counted, stays, agree, covers *checkers.Property
 
 	ends                   *checkers.Property // nil in groups that do not change
 	inherited, voted, back func()
@@ -88,6 +92,8 @@ func watchAcceptors(r *harness.Run) *acceptors {
 		counted: r.Checks.Always("a quorum has accepted what its leader takes for chosen"),
 		stays:   r.Checks.Always("later ballots propose what is chosen"),
 		agree:   r.Checks.Always("all agree who decides in a slot"),
+		covers:  r.Checks.Always("a snapshot ends at a chosen slot, and has its term"),
+		losses:  monitor.NewLosses(r),
 	}
 	filled := r.Checks.Sometimes("a gap was filled with a no-op")
 	takenOver := r.Checks.Sometimes("a leader took over what another had proposed")
@@ -106,7 +112,7 @@ func watchAcceptors(r *harness.Run) *acceptors {
 		case replicated.Recovered:
 			a.restart(s.Node, f)
 		case replicated.InstalledSnapshot:
-			a.by[s.Node].applied = f.Index
+			a.install(s.Node, f)
 		case replicated.Committed:
 			a.by[s.Node].in = f.In
 		case replicated.Applied:
@@ -141,8 +147,19 @@ func (a *acceptors) enter(id sim.NodeID, ballot uint64) {
 		a.keeps.Violatef("%v takes part in ballot %d, and has promised ballot %d", id, ballot, promised)
 		return
 	}
+	if a.by[id].promised > 0 {
+		a.keeps.Hold()
+	}
 	a.by[id].promised = ballot
-	a.keeps.Hold()
+}
+
+// install checks the position of a snapshot. Some member has applied its last slot before.
+func (a *acceptors) install(id sim.NodeID, f replicated.InstalledSnapshot) {
+	a.by[id].applied = f.Index
+	chosen := a.at(f.Index).chosen
+	a.covers.Check(chosen != nil && chosen.Term == f.Term, func() string {
+		return fmt.Sprintf("%v has a snapshot up to slot %d and term %d, and no entry of that term is chosen there", id, f.Index, f.Term)
+	})
 }
 
 // lead checks that a leader has the promises of those who decide behind what it has applied.
@@ -322,7 +339,9 @@ func (a *acceptors) regroup(id sim.NodeID, now replicated.Members) {
 		a.agree.Violatef("%v takes the group behind slot %d to be %v, and it is %v", id, by.applied, now, known.Members)
 		return
 	}
-	a.agree.Hold()
+	if by.applied > 0 {
+		a.agree.Hold()
+	}
 }
 
 func (a *acceptors) convene(since uint64, now replicated.Members, told replicated.Replacing) {
@@ -344,7 +363,7 @@ func (a *acceptors) restart(id sim.NodeID, f replicated.Recovered) {
 	was, on := a.by[id], a.run.Disk(id).Stats()
 	a.by[id] = acceptor{disk: disk{id, uint32(on.Wiped)}, last: f.LastIndex, found: f.LastIndex}
 	a.promise(id, f.Term) // a crash may have come between the disk and the fact
-	if on.Damaged() {
+	if a.losses.AtBoot(id) || was.promised == 0 {
 		return
 	}
 	if f.Term < was.promised || f.LastIndex < was.last {

@@ -5,11 +5,13 @@
 package consensus
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/replica"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
@@ -22,6 +24,8 @@ type Protocol struct {
 	doc     string
 	Members group.Protocol
 	watch   func(r *harness.Run)      // adds checks that only this protocol has; nil: there are none
+	traffic func(r *harness.Run)      // adds checks of its messages and snapshots, once the nodes are there; nil: there are none
+	limited bool                      // it has limits that the fault odd_limits sets
 	facts   []string                  // that only its members state
 	says    []trace.Saying            // what these facts, and its messages, are in words
 	always  []string                  // which messages and timers there are all the time, for readers to pass over
@@ -35,22 +39,29 @@ type Protocol struct {
 }
 
 var protocols = []Protocol{
-	{Name: "raft", doc: "Raft, with snapshots.", Members: raftMembers, facts: []string{"InstalledSnapshot", "SnapshotTaken"}},
-	{Name: "vr", doc: "Viewstamped Replication.", Members: vrMembers(false), watch: watchViews, facts: []string{"GotState", "Regrouped"}, says: vrSays,
+	{Name: "raft", doc: "Raft, with snapshots.", Members: raftMembers, traffic: watchRaftTraffic, limited: true,
+		facts: []string{"InstalledSnapshot", "SnapshotTaken"}},
+	{Name: "vr", doc: "Viewstamped Replication.", Members: vrMembers(false), watch: watchViews, traffic: watchVRTraffic,
+		facts: []string{"GotState", "Regrouped"}, says: vrSays,
 		always: vrAlways, bend: whileViewsBegin},
 	{Name: "vr-memory", doc: "Viewstamped Replication, with logs in memory.", Members: vrMembers(true), watch: watchRecoveries,
-		facts: []string{"GotState", "BecamePreCandidate", "Regrouped"}, says: vrSays, always: vrAlways, bend: forgetful, apart: true},
+		traffic: watchRecoveryTraffic,
+		facts:   []string{"GotState", "BecamePreCandidate", "Regrouped"}, says: vrSays, always: vrAlways, bend: forgetful, apart: true},
 	{Name: "vr-members", doc: "Viewstamped Replication, while members come, go, and get or lose their votes.", Members: vrChanging(false), changes: true,
-		watch: watchDisks, facts: []string{"GotState"}, says: vrSays, always: vrAlways},
+		watch: watchDisks, traffic: watchVRTraffic, facts: []string{"GotState"}, says: vrSays, always: vrAlways},
 	{Name: "vr-memory-members", doc: "Viewstamped Replication, with logs in memory, while members come and go.", Members: vrChanging(true), changes: true,
-		watch: watchForgetfulEpochs, facts: []string{"GotState", "BecamePreCandidate"}, says: vrSays, always: vrAlways, bend: forgetfulChanges},
+		watch: watchForgetfulEpochs, traffic: watchRecoveryTraffic,
+		facts: []string{"GotState", "BecamePreCandidate"}, says: vrSays, always: vrAlways, bend: forgetfulChanges},
 	{Name: "paxos", doc: "Multi-Paxos, with snapshots and quorums of many sizes.", Members: paxosMembers(false), watch: watchPaxos,
+		traffic: watchPaxosTraffic(false), limited: true,
 		facts: []string{"Accepted", "Committed", "InstalledSnapshot", "Recovered", "Regrouped"}, says: paxosSays, always: paxosAlways,
 		bend: without("BecamePreCandidate")},
 	{Name: "paxos-members", doc: "Multi-Paxos, while members come, go, and get or lose their votes.", Members: paxosMembers(true), changes: true,
-		watch: watchPaxosChanges, facts: []string{"Accepted", "Committed", "InstalledSnapshot", "Recovered"}, says: paxosSays, always: paxosAlways,
+		watch: watchPaxosChanges, traffic: watchPaxosTraffic(true), limited: true,
+		facts: []string{"Accepted", "Committed", "InstalledSnapshot", "Recovered"}, says: paxosSays, always: paxosAlways,
 		bend: strikeAtChanges},
-	{Name: "zab", doc: "ZooKeeper's atomic broadcast.", Members: zabMembers, watch: watchPrimaries, says: zabSays, always: zabAlways, bend: whileEpochsBegin},
+	{Name: "zab", doc: "ZooKeeper's atomic broadcast.", Members: zabMembers, watch: watchPrimaries, traffic: watchZabTraffic,
+		says: zabSays, always: zabAlways, bend: whileEpochsBegin},
 	replicas("backups", "a primary, and backups that all have what is committed.", replica.Config{}, watchCopies),
 	replicas("chain", "a chain of copies: each hands on what it gets.", replica.Config{Chain: true}, watchCopies),
 	replicas("asynchronous", "a primary that waits for no backup: it dies, and takes with it what it has acknowledged.",
@@ -96,6 +107,9 @@ func (p *Protocol) scenario() *harness.Scenario {
 			p.watch(r)
 		}
 		build(r)
+		if p.traffic != nil {
+			p.traffic(r)
+		}
 	}
 	if p.changes {
 		group.Changeable(s, p.Members)
@@ -103,10 +117,21 @@ func (p *Protocol) scenario() *harness.Scenario {
 	if p.bend != nil {
 		p.bend(s)
 	}
+	if p.limited {
+		logcheck.WithOddLimits(s)
+	}
 	if p.anomaly != "" {
 		p.demonstrate(s)
 	}
 	return s
+}
+
+// options are those that the members of a run get.
+func options(r *harness.Run) group.Options { return group.Draw(r, unhurried(r.Plan)) }
+
+// snapshotEvery draws after how many entries a member takes a snapshot; 0: never.
+func snapshotEvery(o group.Options) uint64 {
+	return cmp.Or(uint64(o.Limit), []uint64{0, 10, 100}[o.Seed%3])
 }
 
 // unhurried has clients pause longer after a refusal. While a group has no leader, a third of all that happens would be clients who ask.

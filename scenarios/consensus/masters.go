@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/masters"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
@@ -54,7 +55,10 @@ type masterGroup[V masters.Value[V]] struct {
 	done map[updateID]bool // what masters have stated to have done
 	has  func(at sim.NodeID, k masters.Kept[V])
 
-	once, acked *checkers.Property
+	// stated are the hashes of the values that a key has had on a master's disk, in order.
+	stated map[place][]uint64
+
+	once, acked, current *checkers.Property
 }
 
 // updateID is a client's request.
@@ -70,9 +74,12 @@ type updateID struct {
 func addMasters[V masters.Value[V]](r *harness.Run, has func(at sim.NodeID, k masters.Kept[V]), do func(c *masterClient[V], op nemesis.Op)) {
 	g := &masterGroup[V]{
 		Run: r, keys: keysOf(r.Plan), done: make(map[updateID]bool), has: has,
-		once:  r.Checks.Always("an update is done once"),
-		acked: r.Checks.Always("an acknowledged update is on a disk"),
+		once:    r.Checks.Always("an update is done once"),
+		acked:   r.Checks.Always("an acknowledged update is on a disk"),
+		current: r.Checks.Always("a master answers with what is on its disk"),
+		stated:  make(map[place][]uint64),
 	}
+	monitor.WatchHalts(r, monitor.Is[masters.Stopped])
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case masters.Kept[V]:
@@ -110,6 +117,12 @@ func (g *masterGroup[V]) kept(at sim.NodeID, k masters.Kept[V]) {
 		g.done[id] = true
 		g.once.Hold()
 	}
+	g.record(at, k)
+}
+
+func (g *masterGroup[V]) record(at sim.NodeID, k masters.Kept[V]) {
+	key := place{at, k.Key}
+	g.stated[key] = append(g.stated[key], sim.DeepHash(k.Value))
 	g.has(at, k)
 }
 
@@ -124,7 +137,7 @@ func (g *masterGroup[V]) recovered(at sim.NodeID, keys []masters.Kept[V]) {
 		} else if k.Client != sim.Nobody {
 			g.done[id] = true
 		}
-		g.has(at, k)
+		g.record(at, k)
 	}
 }
 
@@ -197,6 +210,8 @@ func (c *masterClient[V]) anyMaster() sim.NodeID {
 func (c *masterClient[V]) ask(master sim.NodeID, key string, do masters.Update[V]) (value V, ok bool) {
 	c.asked++
 	request := &masters.Request[V]{ID: c.asked, Key: key, Do: do}
+	at := place{master, key}
+	since := max(len(c.group.stated[at])-1, 0) // the answer is this value, or a later one
 	for range patience / masterRetry {
 		answer, ok := c.Call(master, request, masterRetry, func(m sim.Message) bool { return m.(*masters.Answer[V]).ID == request.ID })
 		if !ok {
@@ -207,7 +222,11 @@ func (c *masterClient[V]) ask(master sim.NodeID, key string, do masters.Update[V
 				return fmt.Sprintf("%v has acknowledged request %d of %v, and not stated that it has it", master, c.asked, c.ID())
 			})
 		}
-		return answer.(*masters.Answer[V]).Value, true
+		value = answer.(*masters.Answer[V]).Value
+		c.group.current.Check(slices.Contains(c.group.stated[at][since:], sim.DeepHash(value)), func() string {
+			return fmt.Sprintf("%v tells %v that %s is %v, which its disk has not had since the request", master, c.ID(), key, value)
+		})
+		return value, true
 	}
 	return value, false
 }

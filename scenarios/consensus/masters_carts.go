@@ -121,7 +121,11 @@ func (g *carts) has(at sim.NodeID, k masters.Kept[masters.Cart]) {
 			g.won.Hold()
 		}
 	}
-	g.wins.Check(added || op.Kind != "add", func() string {
+	g.wins.HoldFor(len(was))
+	if op.Kind != "add" {
+		return
+	}
+	g.wins.Check(added, func() string {
 		return fmt.Sprintf("%v has added %s to %s, so that whoever takes out the one before takes it out, too", at, op.Arg, k.Key)
 	})
 }

@@ -215,13 +215,15 @@ func (g *siblings) has(at sim.NodeID, k masters.Kept[masters.Siblings]) {
 		g.gone.Violatef("%v has %s in %s, and also had what came of it", at, g.list(again), k.Key)
 		return
 	}
-	g.gone.Hold()
+	g.gone.HoldFor(len(k.Value.Versions))
 	all := new(big.Int).Or(now, replaced)
 	if lost := new(big.Int).AndNot(g.had[master], all); lost.Sign() > 0 {
 		g.stays.Violatef("%v had %s in %s, and has only %s", at, g.list(lost), k.Key, g.list(now))
 		return
 	}
-	g.stays.Hold()
+	if g.had[master].Sign() > 0 {
+		g.stays.Hold()
+	}
 	g.had[master] = all
 	if len(k.Value.Versions) > 1 {
 		g.came.Hold()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/paxos"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -16,7 +17,7 @@ import (
 func paxosMembers(changes bool) group.Protocol {
 	return group.Protocol{Node: func(o group.Options) sim.Node {
 		c := paxos.Config{
-			Peers: o.Peers, ElectionTimeout: o.ElectionTimeout, MaxBatch: uint64(o.MaxBatch), Snapshot: []uint64{0, 10, 100}[o.Seed%3], Disk: o.Disk,
+			Peers: o.Peers, ElectionTimeout: o.ElectionTimeout, MaxBatch: uint64(o.MaxBatch), Snapshot: snapshotEvery(o), Disk: o.Disk,
 		}
 		if changes {
 			fewest, draws := min(3, len(o.Peers)), sim.NewStream(o.Seed, "paxos founders")
@@ -35,6 +36,34 @@ func quorums(o group.Options) (phase1, phase2 int) {
 	most := max(o.Spared, n/2+1)
 	phase1 = n + 1 - most + int(draws.Below(uint64(2*most-n)))
 	return phase1, n + 1 - phase1
+}
+
+// watchPaxosTraffic returns the checks of messages and snapshots. A group that changes decides by majorities.
+func watchPaxosTraffic(changes bool) func(r *harness.Run) {
+	return func(r *harness.Run) {
+		o, rules := options(r), logcheck.QuorumRules{Classify: classifyPaxos}
+		if !changes {
+			rules.Election, rules.Replication = quorums(o)
+		}
+		logcheck.WatchQuorums(r, r.World.Node, rules)
+		logcheck.WatchSnapshots[replicated.Committed](r, r.World.Node)
+		logcheck.WatchBatches(r, o.MaxBatch, func(msg sim.Message) int {
+			if m, ok := msg.(*paxos.Accept); ok {
+				return len(m.Entries)
+			}
+			return 0
+		})
+	}
+}
+
+func classifyPaxos(msg sim.Message, _ sim.NodeID) logcheck.Reply {
+	switch m := msg.(type) {
+	case *paxos.Promise:
+		return logcheck.Reply{Vote: true, Term: m.Ballot}
+	case *paxos.Acceptance:
+		return logcheck.Reply{Term: m.Ballot, Index: m.Has}
+	}
+	return logcheck.Reply{}
 }
 
 // strikeAtChanges has faults strike who has just got to know of a change.

@@ -1,7 +1,9 @@
 package consensus
 
 import (
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -11,7 +13,13 @@ var raftMembers = group.Protocol{Most: raft.MaxMembers, Node: func(o group.Optio
 	return replicated.NewServer(replicated.NewKV(), func(s *replicated.Server) replicated.Log {
 		return raft.NewLog(raft.Config{
 			Peers: o.Peers, ElectionTimeout: o.ElectionTimeout, PreVote: o.PreVote, CheckQuorum: o.CheckQuorum, MaxBatch: o.MaxBatch,
-			Snapshot: []uint64{0, 10, 100}[o.Seed%3],
+			Snapshot: snapshotEvery(o),
 		}, s)
 	})
 }}
+
+func watchRaftTraffic(r *harness.Run) {
+	logcheck.WatchQuorums(r, r.World.Node, logcheck.QuorumRules{Classify: logcheck.ClassifyRaft})
+	logcheck.WatchBatches(r, options(r).MaxBatch, logcheck.RaftEntries)
+	logcheck.WatchSnapshots[raft.SnapshotTaken](r, r.World.Node)
+}

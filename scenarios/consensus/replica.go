@@ -1,10 +1,12 @@
 package consensus
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/replica"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -19,7 +21,7 @@ func replicas(name, doc string, shipping replica.Config, watch func(r *harness.R
 		return c
 	}
 	return Protocol{
-		Name: name, doc: doc, watch: watch,
+		Name: name, doc: doc, watch: watch, traffic: watchShipments, limited: shipping.Shipping == replica.Synchronous,
 		Members: group.Protocol{
 			Node: func(o group.Options) sim.Node {
 				return replicated.NewServer(replicated.NewKV(), func(s *replicated.Server) replicated.Log { return replica.NewLog(config(o), s) })
@@ -36,6 +38,7 @@ func replicas(name, doc string, shipping replica.Config, watch func(r *harness.R
 
 // watchCopies checks what the master decides, and that members stand by it.
 func watchCopies(r *harness.Run) {
+	watchCopiedEntries(r)
 	stands := r.Checks.Always("a member goes back to no earlier epoch")
 	had := r.Checks.Always("whoever becomes primary was a copy before")
 	enough := r.Checks.Always("any two configurations have a copy in common")
@@ -49,7 +52,9 @@ func watchCopies(r *harness.Run) {
 				stands.Violatef("%v is in epoch %d, and was in epoch %d", s.Node, f.Term, epochs[s.Node])
 				return
 			}
-			stands.Hold()
+			if epochs[s.Node] > 0 {
+				stands.Hold()
+			}
 			epochs[s.Node] = f.Term
 		}
 		next, ok := s.Payload.(replica.Configuration)
@@ -78,6 +83,45 @@ func watchCopies(r *harness.Run) {
 	})
 }
 
+// watchCopiedEntries checks what makes any copy fit to be the next primary: it has all committed entries, from the moment it
+// joins the configuration.
+func watchCopiedEntries(r *harness.Run) {
+	have := r.Checks.Always("every copy of the configuration has all committed entries")
+	var now replica.Configuration
+	var latest replicated.Committed
+	check := func() {
+		for _, id := range now.Copies {
+			m := r.World.Node(id).(*replicated.Server).Member()
+			if latest.Index == 0 || !r.World.Up(id) || m.(replicated.Halting).Halted() || r.Disk(id).Stats().Damaged() {
+				continue
+			}
+			have.Check(m.(replicated.Entries).TermOf(latest.Index) == latest.Term, func() string {
+				return fmt.Sprintf("%v is a copy in epoch %d without entry %d of epoch %d, which is committed",
+					id, now.Epoch, latest.Index, latest.Term)
+			})
+		}
+	}
+	sim.On(r.World, func(_ *sim.Step, f replica.Configuration) {
+		now = f
+		check()
+	})
+	sim.On(r.World, func(_ *sim.Step, f replicated.Committed) {
+		if f.Index > latest.Index {
+			latest = f
+			check()
+		}
+	})
+}
+
+func watchShipments(r *harness.Run) {
+	logcheck.WatchBatches(r, options(r).MaxBatch, func(msg sim.Message) int {
+		if m, ok := msg.(*replica.Ship); ok {
+			return len(m.Entries)
+		}
+		return 0
+	})
+}
+
 // What primaries promise that do not wait.
 const (
 	writesStay = "a write that was acknowledged is not lost"
@@ -99,7 +143,9 @@ func watchWrites(r *harness.Run) {
 				stay.Violatef("%v is primary of epoch %d without entry %d of epoch %d", s.Node, f.Term, latest.Index, latest.Term)
 				return
 			}
-			stay.Hold()
+			if latest.Index > 0 {
+				stay.Hold()
+			}
 		case replicated.Committed:
 			if !r.World.Node(s.Node).(*replicated.Server).Member().Leads() {
 				return

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -80,6 +81,7 @@ func buildTogether(r *harness.Run) {
 		return beside
 	})
 	watchLeaders(r, len(all))
+	monitor.WatchHalts(r, monitor.Is[replicated.Stopped])
 	answer := r.TailOps(func() bool {
 		return !slices.ContainsFunc(slices.Concat(asking...), func(c *replicated.Client) bool { return !c.Done() })
 	})

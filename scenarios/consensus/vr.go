@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/models/vr"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -43,6 +44,7 @@ func watchViews(r *harness.Run) {
 	keeps := r.Checks.Always("a replica goes back to no view before one that it has promised itself to")
 	whole := r.Checks.Always("a log has all that its view began with")
 	anew := r.Checks.Always("a primary begins to count anew what the others have prepared")
+	losses := monitor.NewLosses(r)
 	taken := r.Checks.Sometimes("a view committed what an earlier one had prepared")
 	transferred := r.Checks.Sometimes("a replica got what it had missed by state transfer")
 	promised := make([]uint64, r.Plan.Nodes+1)
@@ -55,8 +57,12 @@ func watchViews(r *harness.Run) {
 		case last < begins[log]:
 			whole.Violatef("%v has a log of view %d with %d entries, and the view began with %d", id, log, last, begins[log])
 		default:
-			keeps.Hold()
-			whole.Hold()
+			if promised[id] > 0 {
+				keeps.Hold()
+			}
+			if begins[log] > 0 {
+				whole.Hold()
+			}
 		}
 	}
 	r.World.Watch(func(s *sim.Step) {
@@ -77,7 +83,7 @@ func watchViews(r *harness.Run) {
 		case replicated.Truncated:
 			saved[s.Node] = f.From - 1
 		case replicated.Recovered:
-			if disk := r.Disk(s.Node); disk.Stats().Damaged() {
+			if losses.AtBoot(s.Node) {
 				promised[s.Node] = 0 // nobody owes what its disk has lost
 			}
 		case replicated.Committed:
@@ -100,8 +106,12 @@ func logOf(r *harness.Run, id sim.NodeID) (last, view uint64) {
 // (Liskov and Cowling 2012, section 4.1, step 4). Logs in memory tell nothing of this.
 func countsAnew(r *harness.Run, primary sim.NodeID, anew *checkers.Property) {
 	m, ok := r.World.Node(primary).(*replicated.Server).Member().(replicated.Matching)
+	if !ok {
+		anew.Waive()
+		return
+	}
 	for _, id := range r.Servers() {
-		if ok && id != primary && m.Match(id) > 0 {
+		if id != primary && m.Match(id) > 0 {
 			anew.Violatef("%v begins a view, and takes %v to have prepared entry %d in it", primary, id, m.Match(id))
 			return
 		}
@@ -162,7 +172,7 @@ func watchRecoveries(r *harness.Run) {
 				whole.Violatef("%v recovers into view %d with entries up to %d, and had them up to %d", id, f.Term, last, before[id].last)
 			case f.Term > log:
 				stood.Hold()
-			default:
+			case f.Term == before[id].view && before[id].last > 0:
 				whole.Hold()
 			}
 			if saved[id] > 0 {

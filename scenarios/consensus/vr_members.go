@@ -123,7 +123,9 @@ func (e *epochs) append(id sim.NodeID, entry *replicated.Entry) {
 		e.last.Violatef("%v has entry %d of epoch %d behind the last one", id, entry.Index, epoch)
 		return
 	}
-	e.last.Hold()
+	if e.ended[id] > 0 {
+		e.last.Hold()
+	}
 	e.ended[id] = 0
 	if entry.ChangesSeats() {
 		e.ended[id] = epoch + 1
@@ -139,7 +141,9 @@ func (e *epochs) regroup(id sim.NodeID, f replicated.Regrouped) {
 		e.one.Violatef("%v takes the group of epoch %d to be %s, and somebody else took it to be %s", id, epoch, group, e.groups[epoch])
 		return
 	}
-	e.one.Hold()
+	if epoch > 0 {
+		e.one.Hold()
+	}
 }
 
 // late lists the replicas that take themselves for voters of an epoch that is over.
@@ -151,7 +155,10 @@ func (e *epochs) late() []sim.NodeID {
 }
 
 func (e *epochs) enter(id sim.NodeID, epoch uint64) {
-	if epoch > 0 && e.begins[epoch] == 0 {
+	if epoch == 0 {
+		return // nothing comes before the founders
+	}
+	if e.begins[epoch] == 0 {
 		e.begun.Violatef("%v comes to epoch %d, and nobody has applied the last request before it", id, epoch)
 		return
 	}

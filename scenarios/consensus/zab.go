@@ -6,6 +6,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/models/zab"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -60,9 +61,9 @@ func watchPrimaries(r *harness.Run) {
 	look := func(id sim.NodeID) {
 		if at, last := standing(id); last < begins[at.Current] {
 			whole.Violatef("%v has a history of epoch %d up to %d, and the epoch began with %d", id, at.Current, last, begins[at.Current])
-			return
+		} else if begins[at.Current] > 0 {
+			whole.Hold()
 		}
-		whole.Hold()
 	}
 	appended := func(id sim.NodeID, f replicated.Appended) {
 		m := &members[id]
@@ -110,6 +111,22 @@ func watchPrimaries(r *harness.Run) {
 			m.applied = f.Index
 		}
 	})
+}
+
+func watchZabTraffic(r *harness.Run) {
+	classify := func(msg sim.Message, receiver sim.NodeID) logcheck.Reply {
+		switch m := msg.(type) {
+		case *zab.AckEpoch:
+			leader := r.World.Node(receiver).(*replicated.Server).Member()
+			if leader.(sim.Inspector).Inspect().(zab.Standing).Current < m.Epoch { // else discovery has ended without it
+				return logcheck.Reply{Vote: true, Term: m.Epoch}
+			}
+		case *zab.Ack:
+			return logcheck.Reply{Term: m.Epoch, Index: m.Last}
+		}
+		return logcheck.Reply{}
+	}
+	logcheck.WatchQuorums(r, r.World.Node, logcheck.QuorumRules{Classify: classify, SynchronizesFirst: true})
 }
 
 // whileEpochsBegin has faults strike members that have just accepted an epoch, or begun to lead one. Some are cut off for about as long as an

@@ -130,9 +130,13 @@ func naiveScenario(fault, property string, n naive, size func(nemesis.Op, []neme
 		Space:   space,
 		Tail:    journalSettles + 6*time.Second,
 		Fits:    journalFits,
-		Build:   func(r *harness.Run) { buildJournal(r, watchJournal(r), func() journal { return j }) },
-		Judge:   judgeJournal,
-		Form:    journalForm,
+		Build: func(r *harness.Run) {
+			check := watchJournal(r)
+			check.honest.Waive() // most of these journals fail by reporting no error
+			buildJournal(r, check, func() journal { return j })
+		},
+		Judge: judgeJournal,
+		Form:  journalForm,
 	}
 }
 
@@ -309,6 +313,10 @@ type journalCheck struct {
 	written map[string]written // by record
 	trimmed uint64             // below this index records may be gone
 	down    bool               // the journal has reported an error since it was last opened
+
+	// An error that the disk has returned explains failures of that incarnation only; damage lasts.
+	incarnation     uint32
+	reported, spent disksim.Stats // at the latest failure, and at the last one of an earlier incarnation
 }
 
 type knownRecord struct {
@@ -333,7 +341,7 @@ func watchJournal(r *harness.Run) *journalCheck {
 			c.down = false
 		case JournalFailed:
 			c.down = true
-			c.failed(f)
+			c.failed(s.Incarnation, f)
 			r.Contents.Add("errors reported", 1)
 		case JournalSaw:
 			c.saw(s.N, f)
@@ -424,15 +432,19 @@ func (c *journalCheck) keep(now, index uint64, rec string) {
 }
 
 // failed checks that an error has a cause.
-func (c *journalCheck) failed(f JournalFailed) {
+func (c *journalCheck) failed(incarnation uint32, f JournalFailed) {
+	if incarnation != c.incarnation {
+		c.incarnation, c.spent = incarnation, c.reported
+	}
 	ok, d := false, c.disk()
+	c.reported = d
 	switch f.Sort {
 	case errorIO:
-		ok = d.SyncErrors+d.ReadErrors > 0
+		ok = d.SyncErrors+d.ReadErrors > c.spent.SyncErrors+c.spent.ReadErrors
 	case errorFull:
-		ok = d.Refused > 0
+		ok = d.Refused > c.spent.Refused
 	case errorFixed:
-		ok = d.ReadOnly > 0
+		ok = d.ReadOnly > c.spent.ReadOnly
 	case errorCorrupt:
 		ok = d.Rotten+d.Misdirected > 0
 	case errorMissing:

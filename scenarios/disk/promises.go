@@ -57,8 +57,9 @@ func (k *promises) opened(f JournalOpened) {
 	}
 	if f.First < k.first {
 		k.trimmed.Violatef("the journal opens with record %d, and had it on its disk that %d is the first", f.First, k.first)
+	} else if k.first > 1 {
+		k.trimmed.Hold()
 	}
-	k.trimmed.Hold()
 }
 
 // trims checks that a trim has left no record below its index, which is the first from then on, or behind the last.
@@ -79,6 +80,7 @@ func (k *promises) tidies(node sim.Node) {
 	files, most := len(k.disk.List("journal/")), log.Next()-log.First()+1
 	if uint64(files) > most {
 		k.tidy.Violatef("the journal has %d files for the records from %d up to %d", files, log.First(), log.Next())
+	} else if log.First() > 1 {
+		k.tidy.Hold()
 	}
-	k.tidy.Hold()
 }

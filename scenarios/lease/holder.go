@@ -73,6 +73,11 @@ func (h *holder) work(number int, ops []nemesis.Op) {
 		h.client.Sleep(h.run.Plan.Duration + time.Duration(i)*time.Second)
 		h.update(h.run.Scenario.Space.Keys[number%len(h.run.Scenario.Space.Keys)], 0)
 	}
+	h.closeSession()
+}
+
+func (h *holder) closeSession() {
+	h.watch.queues.closing[h.client.Session()] = true
 	h.client.Close(h.end())
 }
 
@@ -88,7 +93,7 @@ func (h *holder) end() time.Duration {
 func (h *holder) update(lock string, thought time.Duration) {
 	generation, ok := h.acquire(lock)
 	if !ok {
-		h.client.Close(h.end())
+		h.closeSession()
 		return
 	}
 	h.watch.holds[h.p.ID()] = generation
@@ -111,8 +116,10 @@ func (h *holder) update(lock string, thought time.Duration) {
 	h.watch.holds[h.p.ID()] = 0
 	h.watch.released[generation] = true
 	if errors.Is(h.client.Unlock(lock, generation, h.end()), lease.ErrUnsure) {
-		h.client.Close(h.end())
+		h.closeSession()
+		return
 	}
+	h.watch.queues.checkReleased(h.p.ID(), lock, generation)
 }
 
 // write puts a number there. It is false if the client cannot go on.
@@ -134,14 +141,17 @@ func (h *holder) write(lock string, generation, value uint64) bool {
 // acquire waits for a lock, in one session after the other if it must.
 func (h *holder) acquire(lock string) (generation uint64, ok bool) {
 	end, operation := h.end(), h.p.Op(acquire{lock})
+	checkHolder := h.watch.queues.expectHolder(h.p.ID(), lock)
 	for {
 		err := h.client.Open(end)
+		session := h.client.Session()
 		if err == nil {
 			generation, err = h.client.Lock(lock, end)
 		}
 		switch {
 		case err == nil:
 			operation.OK(generation)
+			checkHolder(holding{session, generation})
 			return generation, true
 		case errors.Is(err, lease.ErrUnsure):
 			operation.Info()
@@ -153,8 +163,10 @@ func (h *holder) acquire(lock string) (generation uint64, ok bool) {
 // look asks who holds a lock.
 func (h *holder) look(lock string) {
 	operation := h.p.Op(look{lock})
-	if _, generation, err := h.client.Leader(lock, h.end()); err == nil {
+	checkHolder := h.watch.queues.expectHolder(h.p.ID(), lock)
+	if session, generation, err := h.client.Leader(lock, h.end()); err == nil {
 		operation.OK(generation)
+		checkHolder(holding{session, generation})
 	} else {
 		operation.Fail() // it has changed nothing
 	}

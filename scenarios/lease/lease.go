@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/lease"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
@@ -139,6 +140,11 @@ func build(r *harness.Run, c setup) {
 		h.work(number, ops)
 	})
 	r.AddBystander(func(sim.NodeID) sim.Node { return lease.NewStore(c.fences) })
+	if r.Scenario.Anomaly == "" {
+		logcheck.WatchSnapshots[raft.SnapshotTaken](r, r.World.Node)
+	} else { // nothing happens to servers, so the first leader stays
+		r.Checks.Always("a leader has all entries committed in earlier terms").Waive()
+	}
 	s.schedule()
 	g.FollowOne()
 	g.Answer(idle)

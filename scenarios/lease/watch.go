@@ -19,9 +19,12 @@ type watch struct {
 	clients  map[sim.NodeID]*lease.Client // in their latest incarnation
 	holds    map[sim.NodeID]uint64        // by client: the generation under which it is at work
 
-	agree, alone, grow, keep, over, kept *checkers.Property
-	lasts                                *checkers.Property // nil where clocks may drift by more than leases allow for
-	zombie, outlived, fenced             *checkers.Property
+	queues *queues
+
+	agree, alone, grow, keep, kept *checkers.Property
+	over                           *checkers.Property // nil where the store refuses nobody
+	lasts                          *checkers.Property // nil where clocks may drift by more than leases allow for
+	zombie, outlived, fenced       *checkers.Property
 }
 
 func watchLocks(r *harness.Run, c setup) *watch {
@@ -32,11 +35,14 @@ func watchLocks(r *harness.Run, c setup) *watch {
 		alone:    r.Checks.Always("a lock has one holder at a time"),
 		grow:     r.Checks.Always("each holder has a higher generation than those before it"),
 		keep:     r.Checks.Always("a session keeps its place until it gives it up, or ends"),
-		over:     r.Checks.Always("only those are refused whose time is over"),
 		kept:     r.Checks.Always("no update is lost"),
 		zombie:   r.Checks.Sometimes("a holder woke up when its lock was another's"),
 		outlived: r.Checks.Sometimes("a session ended while its client lived"),
 		fenced:   r.Checks.Sometimes("the store refused an earlier holder"),
+	}
+	w.queues = newQueues(r.Checks, w.ended)
+	if c.fences {
+		w.over = r.Checks.Always("only those are refused whose time is over")
 	}
 	if c.leases {
 		w.lasts = r.Checks.Always("a session lasts for as long as its client counts on it")
@@ -74,6 +80,7 @@ func (w *watch) change(member sim.NodeID, n uint64, f sim.Fact) {
 		return
 	}
 	w.changes = append(w.changes, f)
+	w.queues.apply(f)
 	switch f := f.(type) {
 	case lease.Ended:
 		w.end(f)
@@ -141,6 +148,9 @@ func (w *watch) written(f lease.Written) {
 
 func (w *watch) refused(f lease.Fenced) {
 	w.fenced.Hold()
+	if w.over == nil {
+		return
+	}
 	if !w.gone[f.Generation] {
 		w.over.Violatef("the store refuses generation %d of %s, which holds the lock or waits for it, since it has seen %d", f.Generation, f.Key, f.Latest)
 		return

@@ -49,13 +49,18 @@ func (n *answering) ask(env sim.Env, from sim.NodeID, m *raft.VoteRequest) {
 	case n.ear.timed && !n.ear.granted && !led:
 		n.asked.patient.Violatef("%v refuses %v of %v, and begins anew to wait for its own campaign", env.ID(), m, from)
 	default:
-		n.asked.saved.Hold()
-		n.asked.outdated.Hold()
-		n.asked.loyal.Hold()
-		n.asked.patient.Hold()
-		if n.promised != nil {
-			n.promised.Hold()
-		}
+		countCase(n.asked.saved, n.ear.granted && !m.Pre)
+		countCase(n.asked.outdated, m.Pre || m.Term < now)
+		countCase(n.asked.loyal, m.Term > now && hears)
+		countCase(n.asked.patient, !n.ear.granted && !led)
+		countCase(n.promised, !m.Appointed && m.Term > was.term && env.Elapsed()-was.at < n.raft.Loyalty())
+	}
+}
+
+// countCase counts a request for a property that held, if the request could have violated it.
+func countCase(p *checkers.Property, applies bool) {
+	if applies {
+		p.Hold()
 	}
 }
 

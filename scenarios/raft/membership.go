@@ -3,6 +3,7 @@ package raft
 import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -19,6 +20,9 @@ var membership = withChanges("raft/membership",
 		if d.Chance(sim.Million / 2) {
 			c.Snapshot, c.Keep, c.Part = 10, []uint64{0, 5}[d.Below(2)], 200
 		}
+		if o.Limit > 0 {
+			c.Snapshot, c.Keep, c.Part = snapshotLimits(o)
+		}
 		return raft.NewKV(c)
 	}))
 
@@ -32,8 +36,10 @@ func withChanges(name, doc string, p group.Protocol) *harness.Scenario {
 		watchUndone(r)
 		watchAnswering(r)
 		build(r)
+		logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapped(r))
+		watchConfigurations(r)
 	}
-	return s
+	return logcheck.WithOddLimits(s)
 }
 
 // watchChanges checks that a leader leaves the group as it is until it has committed an entry of its term: else a change of an earlier leader
@@ -57,7 +63,7 @@ func watchChanges(r *harness.Run) {
 				settled.Violatef("%v takes the group to be %v, and has committed nothing from entry %d on, with which it began to lead", s.Node, f.Members, first[s.Node])
 				return
 			}
-			settled.Hold()
+			countCase(settled, first[s.Node] > 0)
 		}
 	})
 }

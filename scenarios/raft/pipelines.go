@@ -1,9 +1,13 @@
 package raft
 
 import (
+	"fmt"
+
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -12,11 +16,39 @@ import (
 var pipelines = withPipelines(withRare(group.KV("raft/pipeline",
 	"Leaders send entries ahead of answers, up to a limit, and reads share the question whether they still lead.",
 	watchedWith(func(o group.Options, c raft.Config) sim.Node {
-		d := sim.NewStream(o.Seed, "raft pipelines")
-		c.Window = []uint64{1, 4, 32}[d.Below(3)]
-		c.BatchReads = true
+		c.Window, c.BatchReads = window(o), true
 		return raft.NewKV(c)
 	}))))
+
+// window draws raft.Config.Window.
+func window(o group.Options) uint64 {
+	d := sim.NewStream(o.Seed, "raft pipelines")
+	if o.Limit > 0 {
+		return 1 + d.Below(2*uint64(o.Limit))
+	}
+	return []uint64{1, 4, 32}[d.Below(3)]
+}
+
+// watchWindows checks that a leader begins no batch more than a window ahead of a follower. The follower may have told it
+// of any log that it has ever had, and a new leader assumes that all have its own.
+func watchWindows(r *harness.Run) {
+	within := r.Checks.Always("a leader sends no more than a window ahead of a follower")
+	size := window(options(r))
+	longest := make([]uint64, r.Plan.Nodes+1) // by member
+	assumed := make([]uint64, r.Plan.Nodes+1) // by leader
+	sim.On(r.World, func(s *sim.Step, f raft.Appended) { longest[s.Node] = max(longest[s.Node], f.Index) })
+	sim.On(r.World, func(s *sim.Step, f raft.BecameLeader) { assumed[s.Node] = f.LastIndex })
+	monitor.Sends(r, func(p *sim.Packet) {
+		m, ok := p.Msg.(*raft.AppendEntries)
+		if !ok || len(m.Entries) == 0 {
+			return
+		}
+		settled := max(longest[p.To], assumed[p.From])
+		within.Check(m.PrevIndex < settled+size, func() string {
+			return fmt.Sprintf("%v sends %v to %v, which has at most %d entries, and Window is %d", p.From, m, p.To, settled, size)
+		})
+	})
+}
 
 func withPipelines(s *harness.Scenario) *harness.Scenario {
 	build := s.Build
@@ -38,6 +70,7 @@ func withPipelines(s *harness.Scenario) *harness.Scenario {
 			}
 		})
 		build(r)
+		watchWindows(r)
 	}
-	return s
+	return logcheck.WithOddLimits(s)
 }

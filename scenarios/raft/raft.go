@@ -7,6 +7,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -22,9 +23,12 @@ var (
 		"A key-value store on Raft, with client sessions and both ways of reading, is linearizable.",
 		watched(func(c raft.Config) sim.Node { return raft.NewKV(c) })))
 
-	logService = withRare(group.Records("raft/log",
+	logService = withRecordLimits(withRare(group.Records("raft/log",
 		"A replicated log as a service: an append returns the record's offset, ranges are read back.",
-		watched(func(c raft.Config) sim.Node { return raft.NewLogService(c) })))
+		watchedWith(func(o group.Options, c raft.Config) sim.Node {
+			c.Snapshot = 8 * uint64(o.Limit)
+			return raft.NewLogService(c)
+		}))))
 
 	elections = withRare(group.Election("raft/election",
 		"Elections under faults, without clients: at most one leader per term, and one at last.",
@@ -88,8 +92,41 @@ func withRare(s *harness.Scenario) *harness.Scenario {
 	s.Build = func(r *harness.Run) {
 		watchRare(r)
 		build(r)
+		logcheck.WatchQuorums(r, unwrapped(r), logcheck.QuorumRules{Classify: logcheck.ClassifyRaft})
+		logcheck.WatchBatches(r, options(r).MaxBatch, logcheck.RaftEntries)
 	}
 	return s
+}
+
+// options are those that the members of a run get.
+func options(r *harness.Run) group.Options { return group.Draw(r, group.LimitsOf(r.Plan)) }
+
+// unwrapped returns the servers of a run without their watchers.
+func unwrapped(r *harness.Run) logcheck.Nodes {
+	return func(id sim.NodeID) sim.Node { return r.World.Node(id).(*answering).server }
+}
+
+// memberAt is the latest incarnation of a member.
+func memberAt(r *harness.Run, id sim.NodeID) *raft.Raft { return r.World.Node(id).(*answering).raft }
+
+// withRecordLimits has half of the reads ask for few records or none, and members take snapshots under odd limits.
+func withRecordLimits(s *harness.Scenario) *harness.Scenario {
+	for i, kind := range s.Space.OpKinds {
+		if kind.Arg == nil {
+			continue
+		}
+		s.Space.OpKinds[i].Arg = func(op nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
+			return kind.Arg(op, earlier, below) + []string{"", "", "", "", "+0", "+1", "+2", "+5"}[below(8)]
+		}
+	}
+	build := s.Build
+	s.Build = func(r *harness.Run) {
+		build(r)
+		if options(r).Limit > 0 {
+			logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapped(r))
+		}
+	}
+	return logcheck.WithOddLimits(s)
 }
 
 func watchRare(r *harness.Run) {

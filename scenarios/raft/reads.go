@@ -20,6 +20,6 @@ func watchReads(r *harness.Run) {
 			answers.Violatef("%v leads again, and of %d reads that it was asked to confirm %d have an answer", s.Node, asked, answered[s.Node])
 			return
 		}
-		answers.Hold()
+		answers.HoldFor(int(asked))
 	})
 }

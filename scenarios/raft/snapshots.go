@@ -1,13 +1,17 @@
 package raft
 
 import (
+	"fmt"
 	"hash/crc32"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
+	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -16,12 +20,67 @@ import (
 var snapshots = withSnapshots(withRare(group.KV("raft/snapshot",
 	"Members take snapshots and drop the entries behind them; whoever lacks these gets a snapshot, in parts.",
 	watchedWith(func(o group.Options, c raft.Config) sim.Node {
-		d := sim.NewStream(o.Seed, "raft snapshots")
-		c.Snapshot = []uint64{5, 10, 40}[d.Below(3)]
-		c.Keep = []uint64{0, 5, 20}[d.Below(3)]
-		c.Part = []int{16, 200, 1 << 16}[d.Below(3)]
+		c.Snapshot, c.Keep, c.Part = snapshotLimits(o)
 		return raft.NewKV(c)
 	}))))
+
+// snapshotLimits draws the raft.Config fields of these names.
+func snapshotLimits(o group.Options) (snapshot, keep uint64, part int) {
+	d := sim.NewStream(o.Seed, "raft snapshots")
+	snapshot, keep, part = []uint64{5, 10, 40}[d.Below(3)], []uint64{0, 5, 20}[d.Below(3)], []int{16, 200, 1 << 16}[d.Below(3)]
+	if o.Limit > 0 {
+		snapshot, keep, part = uint64(o.Limit), d.Below(uint64(o.Limit)+2), 31*o.Limit
+	}
+	return snapshot, keep, part
+}
+
+// tearSnapshots has crashes strike members that have just written a snapshot and not synced it, and again when they write
+// the next one: the disk then has the remains of one snapshot before the parts of another.
+func tearSnapshots(s *harness.Scenario) {
+	s.Space.Roles = append(slices.Clone(s.Space.Roles), "next compactor", "next compactor", "next compactor",
+		"next torn compactor", "next torn compactor", "next torn compactor")
+	s.Space.Faults = append(slices.Clone(s.Space.Faults),
+		nemesis.FaultKind{Kind: "torn_write", Count: nemesis.Range[int]{Min: 10, Max: 30}, Share: sim.Million / 2})
+	build := s.Build
+	s.Build = func(r *harness.Run) {
+		torn := make([]bool, r.Plan.Nodes+1) // by member: it has booted from a torn log, and taken no snapshot since
+		sim.On(r.World, func(s *sim.Step, f raft.Recovered) { torn[s.Node] = f.TornBytes > 0 })
+		sim.On(r.World, func(s *sim.Step, _ raft.SnapshotTaken) {
+			if torn[s.Node] {
+				r.SetRole("torn compactor", s.Node)
+			}
+			torn[s.Node] = false
+			r.SetRole("compactor", s.Node)
+		})
+		build(r)
+	}
+}
+
+// watchSnapshotLimits checks that members keep to their configuration when they take and send snapshots.
+func watchSnapshotLimits(r *harness.Run) {
+	_, keep, part := snapshotLimits(options(r))
+	bounded := r.Checks.Always("a part of a snapshot has at most Part bytes")
+	monitor.Sends(r, func(p *sim.Packet) {
+		if m, ok := p.Msg.(*raft.InstallSnapshot); ok {
+			bounded.Check(len(m.Part) <= part, func() string {
+				return fmt.Sprintf("%v sends %v, and Part is %d", p.From, m, part)
+			})
+		}
+	})
+	kept := r.Checks.Always("a member keeps Keep entries before its snapshot, and drops the others")
+	installed := make([]uint64, r.Plan.Nodes+1) // by member: it may lack the entries up to here
+	sim.On(r.World, func(s *sim.Step, f replicated.InstalledSnapshot) { installed[s.Node] = f.Index })
+	sim.On(r.World, func(s *sim.Step, f raft.SnapshotTaken) {
+		if f.Index < installed[s.Node]+keep+2 {
+			return
+		}
+		// A log remembers the term of the last entry that it has dropped.
+		m, dropped := memberAt(r, s.Node), f.Index-keep
+		kept.Check(m.TermOf(dropped) != 0 && m.TermOf(dropped-1) == 0, func() string {
+			return fmt.Sprintf("%v has a snapshot of entries up to %d, and its log does not begin at %d", s.Node, f.Index, dropped+1)
+		})
+	})
+}
 
 // withSnapshots checks that a snapshot is the same wherever it is taken or installed, and what must have come somewhere in a sweep.
 func withSnapshots(s *harness.Scenario) *harness.Scenario {
@@ -81,6 +140,9 @@ func withSnapshots(s *harness.Scenario) *harness.Scenario {
 			_, booting = s.Payload.(replicated.Recovered)
 		})
 		build(r)
+		logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapped(r))
+		watchSnapshotLimits(r)
 	}
-	return s
+	tearSnapshots(s)
+	return logcheck.WithOddLimits(s)
 }

@@ -1,8 +1,11 @@
 package raft
 
 import (
+	"fmt"
+
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -35,6 +38,39 @@ func withTransfers(s *harness.Scenario) *harness.Scenario {
 			}
 		})
 		build(r)
+		watchHandOvers(r)
 	}
 	return s
+}
+
+// watchHandOvers checks the order of a transfer (thesis, section 3.10): the leader stops taking proposals, brings its heir up
+// to date, and only then has it stand for election.
+func watchHandOvers(r *harness.Run) {
+	pauses := r.Checks.Always("a leader appends nothing while it hands over")
+	upToDate := r.Checks.Always("an heir has the leader's whole log when it is appointed")
+	handing := make([]bool, r.Plan.Nodes+1)
+	r.World.Watch(func(s *sim.Step) {
+		switch f := s.Payload.(type) {
+		case raft.HandsOver:
+			handing[s.Node] = true
+		case raft.KeepsLeading, raft.SteppedDown:
+			countCase(pauses, handing[s.Node])
+			handing[s.Node] = false
+		case raft.Recovered:
+			handing[s.Node] = false
+		case raft.Appended:
+			if handing[s.Node] {
+				pauses.Violatef("%v hands over, and appends entry %d", s.Node, f.Index)
+			}
+		}
+	})
+	monitor.Sends(r, func(p *sim.Packet) {
+		if _, ok := p.Msg.(*raft.TimeoutNow); !ok {
+			return
+		}
+		leader := memberAt(r, p.From)
+		upToDate.Check(leader.Match(p.To) == leader.Last(), func() string {
+			return fmt.Sprintf("%v appoints %v, which has acknowledged %d of its %d entries", p.From, p.To, leader.Match(p.To), leader.Last())
+		})
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/sharedlog"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -22,20 +23,35 @@ type check struct {
 	refused  map[string]bool               // that were not appended, as their writers know for certain
 	acked    sharedlog.Position            // the last that was appended, as far as writers know
 	said     map[sharedlog.Position]string // what somebody was first told of each
+	written  sharedlog.Position            // the last that somebody knows to be written or filled
+	trimming sharedlog.Position            // the highest trim that somebody has asked for
+	trimmed  sharedlog.Position            // and that has succeeded
+	sizes    map[string]int                // how many records each entry was appended with, by its first
+	seen     map[string]sharedlog.Position // where readers have found each entry
 	readers  []sim.NodeID
 	next     map[sim.NodeID]sharedlog.Position // by reader
 
 	holes, behind, exact, kept, traceless, definite *checkers.Property
 	moved, gone, skipped                            *checkers.Property
+	asked                                           *checkers.Property
 	beyond, all                                     func()
+
+	// These are nil where readers skip holes: a position that was read does not show there that the log goes so far.
+	accepted *checkers.Property
+	empty    func()
+
+	afterTrim func(before sharedlog.Position) // further checks of a trim that has succeeded; may be nil
 }
 
-func watch(r *harness.Run) *check {
+func watch(r *harness.Run, skipsHoles bool) *check {
 	k := &check{
 		run:       r,
 		log:       checkers.NewLog(r.Checks, checkers.LogOptions[string]{First: 1, Producer: producer, KeepsAll: true}),
 		refused:   make(map[string]bool),
 		said:      make(map[sharedlog.Position]string),
+		trimming:  1,
+		sizes:     make(map[string]int),
+		seen:      make(map[string]sharedlog.Position),
 		next:      make(map[sim.NodeID]sharedlog.Position),
 		holes:     r.Checks.Always(holesStay),
 		behind:    r.Checks.Always("the end is behind all that was appended before"),
@@ -43,12 +59,26 @@ func watch(r *harness.Run) *check {
 		kept:      r.Checks.Always("a client does not read what it has trimmed"),
 		traceless: r.Checks.Always("what is refused leaves no trace"),
 		definite:  r.Checks.Always("what there is not is refused with its reason"),
+		asked:     r.Checks.Always("only what a client has asked to trim is trimmed"),
 		moved:     r.Checks.Sometimes("an entry with a condition came too late"),
 		gone:      r.Checks.Sometimes("a client asked for what was trimmed"),
 		skipped:   r.Checks.Sometimes("a reader met a hole that was filled"),
 		beyond:    r.Situation("a client asks for what is beyond the end"),
 		all:       r.Situation("all that was read is trimmed"),
 	}
+	if !skipsHoles {
+		k.accepted = r.Checks.Always("a position up to the end is not refused as beyond it")
+		k.empty = r.Situation("the log is trimmed up to its tail")
+	}
+	monitor.WatchHalts(r, monitor.Is[sharedlog.Stopped])
+	sim.On(r.World, func(s *sim.Step, f sharedlog.Dropped) { k.checkTrimmed(s.Node, f.Before-1, f.Before) })
+	single, latest := r.Checks.Always("each epoch has one projection"), sharedlog.Epoch(0)
+	sim.On(r.World, func(_ *sim.Step, f sharedlog.Installed) {
+		if latest > 0 {
+			single.Check(f.Projection.Epoch > latest, func() string { return fmt.Sprintf("%v comes after epoch %d", f, latest) })
+		}
+		latest = f.Projection.Epoch
+	})
 	for _, id := range r.Servers()[r.Plan.Nodes-followers:] {
 		k.readers, k.next[id] = append(k.readers, id), 1
 	}
@@ -76,9 +106,10 @@ func (k *check) follow(p *sim.Proc, log sharedlog.Log) {
 	k.next[id] = 1
 	k.log.Restart(id, 1, 1)
 	for {
-		at, acked := k.next[id], k.acked
+		at, acked := k.next[id], k.reached()
 		e, err := log.Read(at)
 		if cut, ok := errors.AsType[*sharedlog.TrimmedError](err); ok {
+			k.checkTrimmed(id, at, cut.First)
 			k.next[id] = cut.First
 			k.log.Restart(id, uint64(cut.First), uint64(cut.First))
 			continue
@@ -90,13 +121,14 @@ func (k *check) follow(p *sim.Proc, log sharedlog.Log) {
 		if err != nil {
 			continue
 		}
-		said := text(at, e)
+		said := k.text(at, e)
 		p.Emit(Saw{at, said})
 		k.tells(at, said)
 		k.log.Append(id, uint64(at), said)
-		k.traceless.Check(!k.refused[said], func() string {
-			return fmt.Sprintf("%s was refused, and is at %d", said, at)
-		})
+		k.seen[said] = at
+		if k.refused[said] {
+			k.checkTraceless(said)
+		}
 		if e.Filled() {
 			k.skipped.Hold()
 		}
@@ -104,6 +136,34 @@ func (k *check) follow(p *sim.Proc, log sharedlog.Log) {
 		k.run.Contents.Add("entries read", 1)
 		k.run.Contents.Add("records read", int64(len(e.Records)))
 	}
+}
+
+// checkTraceless checks an entry that its writer knows not to be appended, whether a reader finds it before or after that.
+func (k *check) checkTraceless(said string) {
+	at := k.seen[said]
+	k.traceless.Check(at == 0, func() string { return fmt.Sprintf("%s was refused, and is at %d", said, at) })
+}
+
+// checkTrimmed checks a node's belief that a position is trimmed, and that the log begins at first.
+func (k *check) checkTrimmed(id sim.NodeID, at, first sharedlog.Position) {
+	k.asked.Check(at < first && first <= k.trimming, func() string {
+		return fmt.Sprintf("%v takes %d for trimmed and the log to begin at %d; trims were asked for below %d", id, at, first, k.trimming)
+	})
+}
+
+// checkAccepted checks the answer to a request for a position directly behind one that was read, or before it.
+func (k *check) checkAccepted(op Op, err error) {
+	if k.accepted != nil {
+		k.accepted.Check(!errors.Is(err, sharedlog.ErrEnd), func() string { return fmt.Sprintf("%v: %v", op, err) })
+	}
+}
+
+// reached is the last position that the log is known to have.
+func (k *check) reached() sharedlog.Position {
+	if k.accepted == nil {
+		return k.acked
+	}
+	return k.written
 }
 
 // frontier is how far some reader has come.
@@ -134,6 +194,7 @@ func (k *check) isEnd(end, acked sharedlog.Position) {
 
 // tells takes in what somebody was told of a position. That two were told of different entries is for the log's checks.
 func (k *check) tells(at sharedlog.Position, said string) {
+	k.written = max(k.written, at)
 	before, ok := k.said[at]
 	if !ok {
 		k.said[at] = said

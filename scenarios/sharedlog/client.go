@@ -83,12 +83,18 @@ func (k *check) client(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis
 			k.read(p, log, sharedlog.Position(number(op)), trimmed)
 		case "tail":
 			k.tail(p, log)
-		case "trim":
+		case "trim", "trim-tail":
 			// A writer whose position is trimmed does not know what became of its entry. Once faults are over, all should know.
 			if op.At+3*k.patience > k.run.Plan.Duration {
 				continue
 			}
-			trimmed = max(trimmed, k.trim(p, log, number(op)))
+			before := 1 + sharedlog.Position(number(op))%k.frontier()
+			if op.Kind == "trim-tail" {
+				if before = k.awaitReaders(p); p.Elapsed() >= k.run.Plan.Duration {
+					continue // the wait has lasted into the quiet tail, whose appends must not be trimmed under their writers
+				}
+			}
+			trimmed = max(trimmed, k.trim(p, log, before))
 		case "refuse":
 			k.refuse(log, op.Arg)
 		}
@@ -123,12 +129,15 @@ const holePrefix = "hole "
 
 func isHole(said string) bool { return strings.HasPrefix(said, holePrefix) }
 
-// text is what an entry says: its first record, if the others are those that belong to it.
-func text(at sharedlog.Position, e *sharedlog.Entry) string {
+// text is what an entry says: its first record, if the others are exactly those that were appended with it.
+func (k *check) text(at sharedlog.Position, e *sharedlog.Entry) string {
 	if e.Filled() {
 		return holePrefix + strconv.FormatUint(uint64(at), 10)
 	}
 	first := e.Records[0]
+	if len(e.Records) != k.sizes[first] {
+		return fmt.Sprintf("%s with %d of %d records", first, len(e.Records), k.sizes[first])
+	}
 	for i, r := range e.Records[1:] {
 		if n, ok := strings.CutPrefix(r, first); !ok || n[0] != '/' || n[1:] != strconv.Itoa(i+1) {
 			return strings.Join(e.Records, ", ")
@@ -164,11 +173,13 @@ func (k *check) append(p *sim.Proc, log sharedlog.Log, conditional bool, records
 			return
 		}
 	}
+	k.sizes[records[0]] = len(records)
 	op := p.Op(Op{"append", records[0], next})
 	var at sharedlog.Position
 	var err error
 	if conditional {
 		at, err = log.AppendAt(next, records...)
+		k.checkAccepted(Op{"append", records[0], next}, err)
 	} else {
 		at, err = log.Append(records...)
 	}
@@ -177,6 +188,7 @@ func (k *check) append(p *sim.Proc, log sharedlog.Log, conditional bool, records
 		k.appended(at, next, records[0])
 	case !errors.Is(err, sharedlog.ErrUnsure):
 		k.refused[records[0]] = true
+		k.checkTraceless(records[0])
 	}
 	if errors.Is(err, sharedlog.ErrMoved) {
 		k.moved.Hold()
@@ -185,7 +197,7 @@ func (k *check) append(p *sim.Proc, log sharedlog.Log, conditional bool, records
 
 // read reads a position, of a log that the client has trimmed below another one.
 func (k *check) read(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Position) {
-	acked := k.acked
+	acked := k.reached()
 	op := p.Op(Op{Kind: "read", At: at})
 	e, err := log.Read(at)
 	if errors.Is(err, sharedlog.ErrEnd) {
@@ -194,7 +206,8 @@ func (k *check) read(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Posit
 		op.OK("the end")
 		return
 	}
-	if _, ok := errors.AsType[*sharedlog.TrimmedError](err); ok {
+	if cut, ok := errors.AsType[*sharedlog.TrimmedError](err); ok {
+		k.checkTrimmed(p.ID(), at, cut.First)
 		k.gone.Hold()
 		op.OK("trimmed")
 		return
@@ -203,7 +216,7 @@ func (k *check) read(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Posit
 		k.kept.Check(at >= trimmed, func() string {
 			return fmt.Sprintf("%d was read by who has trimmed all below %d", at, trimmed)
 		})
-		said := text(at, e)
+		said := k.text(at, e)
 		k.tells(at, said)
 		if at < k.frontier() {
 			k.log.Read(sim.Nobody, uint64(at), said)
@@ -214,7 +227,7 @@ func (k *check) read(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Posit
 }
 
 func (k *check) tail(p *sim.Proc, log sharedlog.Log) {
-	acked := k.acked
+	acked := k.reached()
 	op := p.Op(Op{Kind: "tail"})
 	next, err := log.Tail()
 	if end(op, err, next) {
@@ -222,13 +235,30 @@ func (k *check) tail(p *sim.Proc, log sharedlog.Log) {
 	}
 }
 
+// awaitReaders gives readers a little time to reach the end of the log, and returns how far they have come.
+func (k *check) awaitReaders(p *sim.Proc) sharedlog.Position {
+	for deadline := p.Elapsed() + k.patience/4; k.frontier() <= k.written && p.Elapsed() < deadline; {
+		p.Sleep(k.patience / 40)
+	}
+	return k.frontier()
+}
+
 // trim drops what some reader has read already, and returns below what; 0 if that is not certain.
-func (k *check) trim(p *sim.Proc, log sharedlog.Log, n int) sharedlog.Position {
-	read := k.frontier()
-	before := 1 + sharedlog.Position(n)%read
-	op := p.Op(Op{Kind: "trim", At: before})
-	if !end(op, log.Trim(before), nil) {
+func (k *check) trim(p *sim.Proc, log sharedlog.Log, before sharedlog.Position) sharedlog.Position {
+	read, trim := k.frontier(), Op{Kind: "trim", At: before}
+	k.trimming = max(k.trimming, before)
+	op := p.Op(trim)
+	err := log.Trim(before)
+	k.checkAccepted(trim, err)
+	if !end(op, err, nil) {
 		return 0
+	}
+	k.trimmed = max(k.trimmed, before)
+	if k.afterTrim != nil {
+		k.afterTrim(before)
+	}
+	if k.empty != nil && before > k.written {
+		k.empty()
 	}
 	if before == read {
 		k.all()
@@ -257,7 +287,10 @@ func (k *check) refuse(log sharedlog.Log, wrong string) {
 		want = sharedlog.ErrEnd
 	}
 	_, trimmed := errors.AsType[*sharedlog.TrimmedError](err)
-	late := errors.Is(err, sharedlog.ErrTimeout) || errors.Is(err, sharedlog.ErrUnsure)
-	right := late || want == nil && trimmed || want != nil && errors.Is(err, want)
+	local := wrong == "empty" || wrong == "large" // refused before any node is asked
+	if !local && (errors.Is(err, sharedlog.ErrTimeout) || errors.Is(err, sharedlog.ErrUnsure)) {
+		return
+	}
+	right := want == nil && trimmed || want != nil && errors.Is(err, want)
 	k.definite.Check(right, func() string { return fmt.Sprintf("%s: %v", wrong, err) })
 }

@@ -35,7 +35,7 @@ const (
 )
 
 func copysetSpace() nemesis.Space {
-	s := space("sharedlog/copysets")
+	s := withExtremes(space("sharedlog/copysets"))
 	s.Nodes = nemesis.Range[int]{Min: fewestWithCopysets, Max: fewestWithCopysets + 2}
 	s.Facts = []string{"Stored", "EpochSealed", "Installed", "Recovery"}
 	return s
@@ -47,10 +47,10 @@ func buildCopysets(r *harness.Run) {
 	storage := servers[1+sequencers : len(servers)-followers]
 	c := sharedlog.CopysetConfig{
 		Auxiliary: servers[0], Sequencers: servers[1 : 1+sequencers], Storage: storage,
-		Copies: 2 + int(d.Below(uint64(len(storage)-1)/2)),
+		Copies: copiesOf(r, 2+int(d.Below(uint64(len(storage)-1)/2)), len(storage)),
 		Retry:  l.retry, Deadline: l.patience, Patient: r.Plan.Duration,
 	}
-	k := watch(r)
+	k := watch(r, false)
 	watchCopysets(r)
 	open := func(p *sim.Proc) sharedlog.Log { return sharedlog.NewCopysetClient(p, c) }
 	r.AddServers(func(id sim.NodeID) sim.Node {
@@ -66,6 +66,7 @@ func buildCopysets(r *harness.Run) {
 		}
 	})
 	k.clients(open, l)
+	k.watchCopyCounts(c)
 }
 
 // watchCopysets checks what nodes claim, and tells who is the sequencer.
@@ -118,9 +119,11 @@ func watchCopysets(r *harness.Run) {
 		case sharedlog.EpochSealed:
 			sealed[s.Node] = f.Epoch
 		case sharedlog.Recovered:
-			remembers.Check(f.Sealed >= sealed[s.Node], func() string {
-				return fmt.Sprintf("%s has sealed the epochs before %d, and had sealed those before %d", s.Node, f.Sealed, sealed[s.Node])
-			})
+			if sealed[s.Node] > 0 {
+				remembers.Check(f.Sealed >= sealed[s.Node], func() string {
+					return fmt.Sprintf("%s has sealed the epochs before %d, and had sealed those before %d", s.Node, f.Sealed, sealed[s.Node])
+				})
+			}
 			sealed[s.Node] = f.Sealed
 		case sharedlog.EpochRefused:
 			refused.Hold()

@@ -18,7 +18,7 @@ var corfu = &harness.Scenario{
 	Name:   "sharedlog/corfu",
 	Words:  words,
 	Doc:    "A log whose clients write to storage nodes themselves: holes are filled, epochs are sealed, and nothing that was appended is lost.",
-	Space:  space("sharedlog/corfu"),
+	Space:  withExtremes(space("sharedlog/corfu")),
 	Tail:   8 * time.Second,
 	Fits:   fits,
 	Facts:  []string{"Recovered", "EpochRefused", "Replaced", "Dropped", "Stopped"},
@@ -64,11 +64,11 @@ func fits(p nemesis.Plan) error {
 func buildCorfu(r *harness.Run, skipHoles bool) {
 	d := sim.NewStream(r.Plan.Seed, "sharedlog config")
 	servers := r.Servers()
-	c := sharedlog.Layout(servers[:len(servers)-followers], 2+int(d.Below(2)))
+	c := sharedlog.Layout(servers[:len(servers)-followers], copiesOf(r, 2+int(d.Below(2)), len(servers)-followers-1))
 	l := limitsOf(r.Plan)
 	c.Retry, c.Writing, c.Mend = l.retry, d.Between(0, l.retry), d.Between(l.retry, 2*time.Second)
 	c.Deadline, c.Patient, c.SkipHoles = l.patience, r.Plan.Duration, skipHoles
-	k := watch(r)
+	k := watch(r, skipHoles)
 	watchStorage(r)
 	open := func(p *sim.Proc) sharedlog.Log { return sharedlog.NewClient(p, c) }
 	r.AddServers(func(id sim.NodeID) sim.Node {
@@ -78,6 +78,9 @@ func buildCorfu(r *harness.Run, skipHoles bool) {
 		return c.NewKeeper(id)
 	})
 	k.clients(open, l)
+	if !skipHoles {
+		k.watchChains()
+	}
 }
 
 // limits are how long things may take.

@@ -1,10 +1,13 @@
 package sharedlog
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -22,6 +25,22 @@ var ops = []nemesis.OpKind{
 	{Kind: "restart", Weight: 2, Arg: absence},
 	{Kind: "pause", Weight: 4, Arg: absence},
 	{Kind: "cut-off", Weight: 3, Arg: absence},
+}
+
+// withExtremes adds legal extremes: unusual numbers of copies, and trims of all that there is, which leave storage nodes
+// without an entry that tells where the log ends.
+func withExtremes(s nemesis.Space) nemesis.Space {
+	s.Faults = append(slices.Clone(s.Faults), logcheck.OddLimits)
+	s.OpKinds = append(slices.Clone(s.OpKinds), nemesis.OpKind{Kind: "trim-tail", Weight: 1})
+	return s
+}
+
+// copiesOf is how many of the storage nodes keep each entry: the usual number, or under odd limits any from one to all.
+func copiesOf(r *harness.Run, usual, storage int) int {
+	if limit := group.Draw(r, group.Limits{}).Limit; limit > 0 {
+		return min(limit, storage)
+	}
+	return usual
 }
 
 // space has clients that are as far from the log as its nodes are from each other. Disks keep what they have synced: they lose or
@@ -74,7 +93,7 @@ func anyWrong(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 func argsFit(p nemesis.Plan) error {
 	return harness.ArgsAre(p, "a number from 1 to 100000, or a way to be refused", func(op nemesis.Op) bool {
 		switch op.Kind {
-		case "tail":
+		case "tail", "trim-tail":
 			return true
 		case "refuse":
 			for _, w := range wrongs {

@@ -61,9 +61,11 @@ func watchStorage(r *harness.Run) {
 		case sharedlog.EpochSealed:
 			n.sealed = f.Epoch
 		case sharedlog.Recovered:
-			remembers.Check(f.Sealed >= n.sealed, func() string {
-				return fmt.Sprintf("%s has sealed epoch %d, and had sealed %d", s.Node, f.Sealed, n.sealed)
-			})
+			if n.sealed > 0 {
+				remembers.Check(f.Sealed >= n.sealed, func() string {
+					return fmt.Sprintf("%s has sealed epoch %d, and had sealed %d", s.Node, f.Sealed, n.sealed)
+				})
+			}
 			n.sealed = f.Sealed
 			if f.Attempt != 0 && f.Attempt != n.attempt { // it has crashed before it could say so
 				n.copied, n.attempt = f.Sealed, f.Attempt
