@@ -30,6 +30,7 @@ type check struct {
 	seen     map[string]sharedlog.Position // where readers have found each entry
 	readers  []sim.NodeID
 	next     map[sim.NodeID]sharedlog.Position // by reader
+	latest   map[sim.NodeID]sharedlog.Position // by writer: where it has appended last
 
 	holes, behind, exact, kept, traceless, definite *checkers.Property
 	moved, gone, skipped                            *checkers.Property
@@ -52,6 +53,7 @@ func watch(r *harness.Run, skipsHoles bool) *check {
 		trimming:  1,
 		sizes:     make(map[string]int),
 		seen:      make(map[string]sharedlog.Position),
+		latest:    make(map[sim.NodeID]sharedlog.Position),
 		next:      make(map[sim.NodeID]sharedlog.Position),
 		holes:     r.Checks.Always(holesStay),
 		behind:    r.Checks.Always("the end is behind all that was appended before"),

@@ -100,6 +100,11 @@ func (k *check) client(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis
 		}
 	}
 	for i := range k.run.TailSeconds(p) {
+		// An idle client may still ask the sequencer of an old epoch, and get a position that is trimmed by now. Its append would
+		// rightly end as unsure. Tail makes it adopt the current projection.
+		if i == 0 && k.latest[p.ID()]+1 < k.trimming {
+			_, _ = log.Tail()
+		}
 		k.append(p, log, false, records(client, len(ops)+i, 2))
 	}
 }
@@ -186,6 +191,7 @@ func (k *check) append(p *sim.Proc, log sharedlog.Log, conditional bool, records
 	switch {
 	case end(op, err, at):
 		k.appended(at, next, records[0])
+		k.latest[p.ID()] = at
 	case !errors.Is(err, sharedlog.ErrUnsure):
 		k.refused[records[0]] = true
 		k.checkTraceless(records[0])
