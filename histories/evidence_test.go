@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,7 +91,7 @@ func TestNothingCheckedIsUnknown(t *testing.T) {
 			}
 			weak(model == "list-append", c.empty)
 			if model != "echo" {
-				weak(strings.Contains(" register cas-register kv lock mutex ", " "+model+" "), c.write)
+				weak(slices.Contains(strings.Fields("register cas-register kv lock mutex"), model), c.write)
 			}
 		})
 	}

@@ -35,11 +35,12 @@ func (r *Run) handleAssertion(creator string, hit assertions.Hit) {
 		}
 	}
 	r.violated = true
-	if t == nil {
+	switch {
+	case t == nil:
 		r.orphaned = true
-	} else if slices.Contains(t.violations, hit.Message) {
+	case slices.Contains(t.violations, hit.Message):
 		return
-	} else {
+	default:
 		t.recordViolation(hit.Message)
 	}
 	current := r.current

@@ -3,7 +3,6 @@ package world
 import (
 	"fmt"
 	"hash/fnv"
-	"io"
 	"path"
 	"regexp"
 	"slices"
@@ -68,7 +67,7 @@ func (p *panicked) diagnosis() harness.Diagnosis {
 		return harness.Diagnosis{Symptom: symptomOf(p.message), Stack: p.stack}
 	}
 	h := fnv.New32a()
-	io.WriteString(h, strings.Join(frames, "\n"))
+	h.Write([]byte(strings.Join(frames, "\n")))
 	return harness.Diagnosis{Symptom: fmt.Sprintf("panic in %s, stack %08x", frames[0], h.Sum32()), Stack: p.stack}
 }
 

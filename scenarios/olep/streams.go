@@ -366,11 +366,11 @@ func (k *streams) client(p *sim.Proc, c olep.ClientConfig, number int, ops []nem
 		}
 		call := p.Op(op.Kind + " " + records[0].Value)
 		partition := k.model.Partition(op.Key)
-		switch lsn, err := w.Append(p, partition, records); {
-		case err == nil:
+		switch lsn, err := w.Append(p, partition, records); err {
+		case nil:
 			call.OK(nil)
 			checkAcknowledged(k.run, k.parts[partition].entries, lsn, records...)
-		case err == olep.ErrUnsure:
+		case olep.ErrUnsure:
 			info.Hold()
 			call.Info()
 		default:
