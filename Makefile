@@ -103,7 +103,7 @@ accept:
 		echo "SKIPPED: the readers need npm, and there is none"; \
 	fi
 
-# Which libraries and servers work on a node, as docs/what-works.md tells. ONLY=REGEXP runs some of them.
+# Which libraries and servers work on a node, as docs/reference/what-works.md tells. ONLY=REGEXP runs some of them.
 reach:
 	$(GO) run ./tools/reach -only '$(ONLY)'
 
@@ -157,11 +157,11 @@ soak:
 mistakes:
 	$(GO) run ./tools/mistakes
 
-# The number of seeds needed to detect each injected bug. docs/mutants.md summarizes the report.
+# The number of seeds needed to detect each injected bug. docs/explanation/mutants.md summarizes the report.
 mutants:
 	mkdir -p artefacts
 	$(GO) run ./cmd/seedbed mutants --write artefacts/mutants.md
 
-# Published bugs of old versions of etcd's Raft, found by ordinary sweeps, as docs/etcd-raft-bugs.md tells. ONLY=REGEXP looks for some of them.
+# Published bugs of old versions of etcd's Raft, found by ordinary sweeps, as docs/bugs/etcd-raft.md tells. ONLY=REGEXP looks for some of them.
 realworld:
 	$(GO) -C realworld/etcdraft run ./found -only '$(ONLY)'

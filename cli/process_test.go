@@ -22,7 +22,7 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// TestOutsideModule builds a command line in a module of its own, as docs/adding-a-model.md tells, without the network.
+// TestOutsideModule builds a command line in a module of its own, as docs/tutorials/adding-a-model.md tells, without the network.
 func TestOutsideModule(t *testing.T) {
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("no go command here: ", err)

@@ -12,7 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// The anomalies of a feed, in the order in which they are told. docs/histories.md says what each is.
+// The anomalies of a feed, in the order in which they are told. docs/reference/histories.md says what each is.
 const (
 	unexpectedRecord   = "unexpected record"
 	inconsistentOffset = "inconsistent offsets"

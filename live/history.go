@@ -9,7 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// History writes down what the clients of a process do, for seedbed check: see docs/histories.md. It is an Observer of that process.
+// History writes down what the clients of a process do, for seedbed check: see docs/reference/histories.md. It is an Observer of that process.
 // Histories of several processes can be put together, one behind the other, if their machines have one clock.
 type History struct {
 	out   *bufio.Writer

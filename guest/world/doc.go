@@ -12,6 +12,6 @@
 //	    put: PUT /keys/{key}
 //	    get: GET /keys/{key}
 //
-// and World.Scenario. The command seedbed takes such a file wherever it takes the name of a scenario. docs/seedbed-yaml.md
+// and World.Scenario. The command seedbed takes such a file wherever it takes the name of a scenario. docs/reference/seedbed-yaml.md
 // describes all fields.
 package world

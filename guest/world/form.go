@@ -15,7 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
-// The form of seedbed.yaml. It validates the shape of each value, and generates docs/seedbed.schema.json. World.Check validates the
+// The form of seedbed.yaml. It validates the shape of each value, and generates docs/reference/seedbed.schema.json. World.Check validates the
 // meaning, choices included, since a world that is built in Go needs that too.
 
 type (

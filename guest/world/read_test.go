@@ -21,7 +21,7 @@ import (
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/seedbed.schema.json anew")
+var rewrite = flag.Bool("rewrite", false, "write docs/reference/seedbed.schema.json anew")
 
 const (
 	head    = "program: .\nnodes: 1\n"
@@ -281,7 +281,7 @@ func TestFormHasExactlyTheFieldsOfTheTypes(t *testing.T) {
 }
 
 func TestPublishedSchemaAgreesWithTheReader(t *testing.T) {
-	const file = "../../docs/seedbed.schema.json"
+	const file = "../../docs/reference/seedbed.schema.json"
 	want, err := json.MarshalIndent(worldForm().JSONSchema("seedbed.yaml"), "", "  ")
 	require.NoError(t, err)
 	if *rewrite {

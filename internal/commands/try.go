@@ -75,7 +75,7 @@ func (t *trial) tryPackage(o build.Options, stdout io.Writer) (code int, err err
 		return 1, nil
 	}
 	if !t.state.Runs {
-		fmt.Fprintln(stdout, "standard input was empty; if the program is a Maelstrom node, see docs/maelstrom.md")
+		fmt.Fprintln(stdout, "standard input was empty; if the program is a Maelstrom node, see docs/tutorials/maelstrom.md")
 	} else if _, err := os.Stat("seedbed.yaml"); err == nil {
 		fmt.Fprintln(stdout, "next: seedbed sweep seedbed.yaml")
 	} else {

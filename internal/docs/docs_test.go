@@ -47,7 +47,7 @@ var documents = func() (list []string) {
 }()
 
 // generated are the pages that commands write.
-var generated = []string{"docs/etcd-raft-bugs.md"}
+var generated = []string{"docs/bugs/etcd-raft.md"}
 
 func TestExcerpts(t *testing.T) {
 	excerpt := func(t *testing.T, b block) {
@@ -253,7 +253,7 @@ func TestYourOwnRaft(t *testing.T) {
 
 // TestSmallRaft holds its page to the length that it states.
 func TestSmallRaft(t *testing.T) {
-	list := blocks(read(t, "docs/small-raft.md"))
+	list := blocks(read(t, "docs/how-to/small-raft.md"))
 	i := slices.IndexFunc(list, func(b block) bool { return b.name == "kv.go" })
 	require.GreaterOrEqual(t, i, 0, "the page has no kv.go")
 	require.LessOrEqual(t, strings.Count(list[i].text, "\n"), 150)

@@ -140,7 +140,7 @@ func TestImportsKeepTheRules(t *testing.T) {
 	}
 }
 
-// TestRulesBite breaks the rules that docs/architecture.md is about.
+// TestRulesBite breaks the rules that docs/explanation/architecture.md is about.
 func TestRulesBite(t *testing.T) {
 	for _, wrong := range []imported{
 		{by: "clock", path: module + "sim"},

@@ -66,9 +66,9 @@ func propertiesOf(t *testing.T, name string) []string {
 	return list
 }
 
-// TestPage keeps the summary in docs/mutants.md complete: it counts each model's mutants, and names the equivalent ones.
+// TestPage keeps the summary in docs/explanation/mutants.md complete: it counts each model's mutants, and names the equivalent ones.
 func TestPage(t *testing.T) {
-	data, err := os.ReadFile(root + "/docs/mutants.md")
+	data, err := os.ReadFile(root + "/docs/explanation/mutants.md")
 	require.NoError(t, err)
 	mutants, err := Load(root, "seedbed")
 	require.NoError(t, err)

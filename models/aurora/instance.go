@@ -124,7 +124,7 @@ func (i *Instance) onRequest(env sim.Env, from sim.NodeID, m *Request) {
 	default:
 		i.clients[from] = m.ID
 		// Only the next writer can make this read stale, and it begins with locking out this one. So a quorum must hear this one still.
-		// The papers do without (2018, section 3.1): see docs/log-storage.md.
+		// The papers do without (2018, section 3.1): see models/aurora/README.md.
 		group := i.v.groupOf(m.Key)
 		w.send(env, group)
 		i.look(env, &query{client: from, request: m.ID, view: w.view(), keys: []string{m.Key}, group: group, round: w.groups[group].round})

@@ -23,7 +23,7 @@ var (
 	membership = withChanges(withRare(group.KV("etcdraft/membership",
 		"The store goes on while members come, go, and get or lose their votes.", protocol(replicated.NewKV, drawFounders))))
 
-	// See docs/etcd-raft-bugs.md for what is wrong with it. That is so rare that no sweep can be expected to show it.
+	// See docs/bugs/etcd-raft.md for what is wrong with it. That is so rare that no sweep can be expected to show it.
 	abdication = withChanges(withRare(group.KV("etcdraft/abdication",
 		"Leaders may take their own votes away. In one of some 20,000 seeds, there is never a leader again.",
 		protocol(replicated.NewKV, func(o *options) {

@@ -17,7 +17,7 @@ import (
 )
 
 // Service is a scenario of any handlers. Clients invoke them while workers and logs fail, and what partitions and workers state is
-// checked: see docs/durable.md.
+// checked: see models/durable/README.md.
 type Service struct {
 	// Handlers are those of a run. outside has the ids of the systems in Outside.
 	Handlers func(outside []sim.NodeID) durable.Handlers

@@ -1,4 +1,4 @@
-// Command reach finds out which libraries and servers run on a node, and writes docs/what-works.md:
+// Command reach finds out which libraries and servers run on a node, and writes docs/reference/what-works.md:
 //
 //	go run ./tools/reach           # all of them, which takes half an hour
 //	go run ./tools/reach -only raft # those whose names match

@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 // One program that fails, takes too long or cannot be had stops none of the others, and what was not tried stays.
 func TestProgramsAreTriedApart(t *testing.T) {
 	t.Chdir(t.TempDir())
-	require.NoError(t, os.MkdirAll("docs", 0o755))
+	require.NoError(t, os.MkdirAll("docs/reference", 0o755))
 	require.NoError(t, os.MkdirAll("tools/reach", 0o755))
 	require.NoError(t, results{"redcon": {Version: "v1.0.0", Lacks: "os_x"}, "hashicorp-raft": {Version: "v1.0.0", Works: "it leads"}}.write())
 	assert.ErrorContains(t, run(t.Context(), "^(redcon|goleveldb|tidwall-wal|bbolt)$", 2*time.Second), "redcon: exit status 1")
