@@ -100,9 +100,12 @@ func TestWhatIsSyncedSurvivesKill(t *testing.T) {
 				return onStart{do: func(env sim.Env) {
 					log, err := wal.Open(env.Disk(), "log", wal.Options{Existing: true})
 					if assert.NoError(t, err) {
-						for lsn, data := range log.All(1) {
-							assert.Equal(t, record(lsn), data)
-						}
+						lsn := log.First()
+						assert.NoError(t, log.Replay(func(data string) error {
+							assert.Equal(t, string(record(lsn)), data)
+							lsn++
+							return nil
+						}))
 					}
 					found <- log
 				}}

@@ -22,12 +22,17 @@ func Example() {
 	m.Crash()
 
 	log, _ = wal.Open(m.Boot(), "log", wal.Options{})
-	for lsn, rec := range log.All(2) {
-		fmt.Printf("%d %s\n", lsn, rec)
+	err := log.Replay(func(rec string) error {
+		fmt.Println(rec)
+		return nil
+	})
+	if err != nil {
+		fmt.Println("stop here:", err) // the state is incomplete
 	}
 	fmt.Println(log)
 	// Output:
-	// 2 set y 2
-	// 3 set x 3
+	// set x 1
+	// set y 2
+	// set x 3
 	// log [1,4) durable 3
 }

@@ -256,6 +256,9 @@ func (l *Log) Time(lsn uint64) (clock.Time, error) {
 
 // All iterates over the records from this LSN, or First if that is greater, to the end. The slices are the caller's. It
 // stops early at a record that cannot be read; Read says why.
+//
+// Deprecated: An unreadable record looks like the end of the log, so recovery silently loses the records after it. Use
+// [Log.Replay], which returns the error, or [Log.Read].
 func (l *Log) All(from uint64) iter.Seq2[uint64, []byte] {
 	return func(yield func(uint64, []byte) bool) {
 		for lsn := max(from, l.low); ; lsn++ {
@@ -267,8 +270,8 @@ func (l *Log) All(from uint64) iter.Seq2[uint64, []byte] {
 	}
 }
 
-// Replay hands all records to redo, in their order, and ends with its first error. It is for who has just opened the log: segments are
-// read as a whole, which takes less time than to Read each record. The texts of a segment share their memory. redo must not change the log.
+// Replay is how a node recovers after Open: it calls redo for each record in order, and returns the first error, whether from redo or
+// from an unreadable record. It reads whole segments, so the strings of one segment share memory. redo must not modify the log.
 func (l *Log) Replay(redo func(rec string) error) error {
 	if l.err != nil {
 		return l.err

@@ -38,11 +38,15 @@ func (n *writer) Start(env sim.Env) {
 	}
 	n.log = log
 	lsn := log.First()
-	for got, rec := range log.All(0) {
-		if got != lsn || string(rec) != text(lsn) {
-			panic(fmt.Sprintf("record %d is %q", got, rec))
+	err = log.Replay(func(rec string) error {
+		if rec != text(lsn) {
+			return fmt.Errorf("record %d is %q", lsn, rec)
 		}
 		lsn++
+		return nil
+	})
+	if err != nil {
+		panic(err)
 	}
 	env.Emit(found{lsn})
 	env.SetTimer(tick, time.Millisecond)

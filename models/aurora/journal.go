@@ -25,7 +25,7 @@ const (
 	recordNote  = 'R'
 )
 
-var errSenseless = errors.New("aurora: senseless record")
+var errSenseless = errors.New("aurora: malformed record")
 
 func (j *journal) open(env sim.Env, groups int) error {
 	j.history = &History{}
@@ -36,10 +36,14 @@ func (j *journal) open(env sim.Env, groups int) error {
 	if err != nil {
 		return err
 	}
-	for _, note := range log.All(log.First()) {
-		if !j.replay(replicated.FieldsOf(string(note))) {
+	err = log.Replay(func(note string) error {
+		if !j.replay(replicated.FieldsOf(note)) {
 			return errSenseless
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	j.log = log
 	return nil

@@ -32,18 +32,18 @@ func (j *journal) open(env sim.Env, redo func(k kind, tx Tx, f *replicated.Field
 		j.fail(env, err)
 		return
 	}
-	for lsn := log.First(); lsn < log.Next(); lsn++ {
-		record, err := log.Read(lsn)
-		if err != nil {
-			j.fail(env, err)
-			return
-		}
-		f := replicated.FieldsOf(string(record))
+	err = log.Replay(func(record string) error {
+		f := replicated.FieldsOf(record)
 		k, tx := kind(f.Byte()), Tx(f.Uint())
 		redo(k, tx, &f)
 		if !f.Whole() {
 			panic(fmt.Sprintf("commit: this is no record: %x", record))
 		}
+		return nil
+	})
+	if err != nil {
+		j.fail(env, err)
+		return
 	}
 	j.log = log
 }

@@ -58,22 +58,32 @@ func (l *OneCopy) Start(env sim.Env) {
 	}
 	l.wal = w
 	snapshot := ""
-	for _, record := range w.All(w.First()) {
+	err = w.Replay(func(record string) error {
 		if record[0] == isSnapshot {
-			f := replicated.FieldsOf(string(record[1:]))
+			f := replicated.FieldsOf(record[1:])
 			l.covers, snapshot = f.Uint(), f.Rest()
 		}
+		return nil
+	})
+	if err != nil {
+		l.stop(env, err)
+		return
 	}
 	if l.applied = l.covers; snapshot != "" {
 		l.server.Restore(env, snapshot)
 	}
-	for lsn, record := range w.All(l.covers + 1) {
+	lsn := w.First() - 1
+	err = w.Replay(func(record string) error {
+		if lsn++; lsn <= l.covers {
+			return nil
+		}
 		if record[0] == isCommand {
-			l.server.Apply(env, string(record[1:]))
+			l.server.Apply(env, record[1:])
 		}
 		l.applied = lsn
-	}
-	if _, err := w.Read(w.Next() - 1); l.applied+1 != w.Next() {
+		return nil
+	})
+	if err != nil {
 		l.stop(env, err)
 		return
 	}

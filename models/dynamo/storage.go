@@ -157,14 +157,12 @@ func (n *Node) recover(env sim.Env) (err error) {
 	if n.log, err = wal.Open(env.Disk(), "dynamo", wal.Options{}); err != nil {
 		return err
 	}
-	for lsn := n.log.First(); lsn < n.log.Next(); lsn++ {
-		b, err := n.log.Read(lsn)
-		if err != nil {
-			return err
-		}
+	lsn := n.log.First() - 1
+	err = n.log.Replay(func(rec string) error {
+		lsn++
 		var r record
-		if err := json.Unmarshal(b, &r); err != nil {
-			return fmt.Errorf("dynamo: senseless record %d: %w", lsn, err)
+		if err := json.Unmarshal([]byte(rec), &r); err != nil {
+			return fmt.Errorf("dynamo: malformed record %d: %w", lsn, err)
 		}
 		if r.Turns != nil {
 			if n.ring, err = ringOf(n.ring.Shape, r.Turns); err != nil {
@@ -172,6 +170,10 @@ func (n *Node) recover(env sim.Env) (err error) {
 			}
 		}
 		n.take(r, lsn)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	for _, p := range n.parts {
 		for _, h := range p.keys {

@@ -146,14 +146,10 @@ func (s *EntropySite) recover(env sim.Env) error {
 		return err
 	}
 	s.wal = w
-	for lsn := w.First(); lsn < w.Next(); lsn++ {
-		rec, err := w.Read(lsn)
-		if err != nil {
-			return err
-		}
+	return w.Replay(func(rec string) error {
 		var r entropyRecord
-		if err := json.Unmarshal(rec, &r); err != nil {
-			return fmt.Errorf("anti-entropy: senseless record %d: %w", lsn, err)
+		if err := json.Unmarshal([]byte(rec), &r); err != nil {
+			return fmt.Errorf("anti-entropy: malformed record %q: %w", rec, err)
 		}
 		if r.Entry != nil {
 			if h := r.Entry.Stamp.Hybrid; s.hlc.Before(h) {
@@ -163,8 +159,8 @@ func (s *EntropySite) recover(env sim.Env) error {
 		} else if s.db[r.Dropped] != nil {
 			s.drop(r.Dropped)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 func (s *EntropySite) becomeHalted(env sim.Env, err error) {

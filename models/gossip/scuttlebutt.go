@@ -465,18 +465,14 @@ func (s *ScuttleSite) recover(env sim.Env) error {
 		return err
 	}
 	s.wal = w
-	for lsn := w.First(); lsn < w.Next(); lsn++ {
-		rec, err := w.Read(lsn)
-		if err != nil {
-			return err
-		}
+	return w.Replay(func(rec string) error {
 		var d ScuttleDelta
-		if err := json.Unmarshal(rec, &d); err != nil || d.Key < 0 || d.Key >= len(s.c.Keys) {
-			return fmt.Errorf("scuttlebutt: senseless record %d: %w", lsn, err)
+		if err := json.Unmarshal([]byte(rec), &d); err != nil || d.Key < 0 || d.Key >= len(s.c.Keys) {
+			return fmt.Errorf("scuttlebutt: malformed record %q: %w", rec, err)
 		}
 		s.owners[s.self].set(d)
-	}
-	return nil
+		return nil
+	})
 }
 
 func (s *ScuttleSite) becomeHalted(env sim.Env, err error) {

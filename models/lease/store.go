@@ -74,9 +74,13 @@ func (s *Store) Start(env sim.Env) {
 		s.log = nil
 		return
 	}
-	for _, record := range s.log.All(s.log.First()) {
-		f := replicated.FieldsOf(string(record))
+	err = s.log.Replay(func(record string) error {
+		f := replicated.FieldsOf(record)
 		s.cells[f.Text()] = cell{f.Uint(), f.Uint(), f.Uint()}
+		return nil
+	})
+	if err != nil { // with a generation missing, the store would accept a stale holder
+		s.log = nil
 	}
 }
 

@@ -271,14 +271,12 @@ func (m *Master[V]) recover(disk sim.Disk) (err error) {
 	if m.log, err = wal.Open(disk, "masters", wal.Options{}); err != nil {
 		return err
 	}
-	for lsn := m.log.First(); lsn < m.log.Next(); lsn++ {
-		b, err := m.log.Read(lsn)
-		if err != nil {
-			return err
-		}
+	lsn := m.log.First() - 1
+	return m.log.Replay(func(rec string) error {
+		lsn++
 		var r record[V]
-		if err := json.Unmarshal(b, &r); err != nil {
-			return fmt.Errorf("masters: senseless record %d: %w", lsn, err)
+		if err := json.Unmarshal([]byte(rec), &r); err != nil {
+			return fmt.Errorf("masters: malformed record %d: %w", lsn, err)
 		}
 		if r.Done != nil {
 			m.done = r.Done
@@ -286,8 +284,8 @@ func (m *Master[V]) recover(disk sim.Disk) (err error) {
 		if r.Kept != nil {
 			m.take(*r.Kept, lsn)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // stop has the master do nothing more until it boots again.

@@ -55,13 +55,13 @@ func (l *Single) Start(env sim.Env) {
 		return
 	}
 	l.wal = w
-	for lsn := w.First(); lsn < w.Next(); lsn++ {
-		cmd, err := w.Read(lsn)
-		if err != nil {
-			l.fail(env, err)
-			return
-		}
-		l.apply(env, string(cmd))
+	err = w.Replay(func(cmd string) error {
+		l.apply(env, cmd)
+		return nil
+	})
+	if err != nil {
+		l.fail(env, err)
+		return
 	}
 	l.ready = true
 }

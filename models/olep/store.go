@@ -33,15 +33,15 @@ func OpenStore(disk sim.Disk, name string) (*Store, error) {
 	}
 	s := NewStore()
 	s.wal = l
-	for lsn := l.First(); lsn < l.Next(); lsn++ {
-		rec, err := l.Read(lsn)
-		if err != nil {
-			return nil, err
-		}
-		for f := (fields{string(rec)}); f.s != ""; {
+	err = l.Replay(func(rec string) error {
+		for f := (fields{rec}); f.s != ""; {
 			key := f.string()
 			s.values[key] = f.string()
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	return s, nil
 }

@@ -104,16 +104,7 @@ func (r *Raft) recover(env sim.Env) bool {
 
 func (r *Raft) replay(w *wal.Log) error {
 	r.list = slices.Grow(r.list, int(w.Next()-w.First())+64) // and room for what comes
-	for lsn := w.First(); lsn < w.Next(); lsn++ {
-		rec, err := w.Read(lsn)
-		if err != nil {
-			return err
-		}
-		if err := r.redo(rec); err != nil {
-			return err
-		}
-	}
-	return nil
+	return w.Replay(func(rec string) error { return r.redo([]byte(rec)) })
 }
 
 // redo applies one record to the state.

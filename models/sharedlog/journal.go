@@ -33,13 +33,13 @@ func (j *journal) open(env sim.Env, replay func(n note)) {
 		j.fail(env, err)
 		return
 	}
-	for lsn := log.First(); lsn < log.Next(); lsn++ {
-		record, err := log.Read(lsn)
-		if err != nil {
-			j.fail(env, err)
-			return
-		}
-		replay(decodeNote(record))
+	err = log.Replay(func(record string) error {
+		replay(decodeNote([]byte(record)))
+		return nil
+	})
+	if err != nil {
+		j.fail(env, err)
+		return
 	}
 	j.log = log
 }
