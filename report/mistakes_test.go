@@ -28,19 +28,19 @@ var mistakes = []struct {
 	// A member gives its vote, and does not write it down.
 	{"raft-vote-not-synced", 50, "n1 gives n2 its vote in term 1, and has not written that down"},
 	// A follower commits an entry that it has not compared.
-	{"raft-commit-beyond-new", 848, "n3 takes entry 9 of term 1 for committed"},
+	{"raft-commit-beyond-new", 848, "n3 commits entry 9 (term 1)"},
 	// A leader counts itself among those who have an entry, and then has it not.
-	{"raft-leader-not-synced", 0, "n3 restarts at 0.201s and has lost the record from 0.153s (step 37), when it takes entry 1 of term 1 for committed"},
+	{"raft-leader-not-synced", 0, "n3 restarts at 0.201s and has lost the record from 0.153s (step 37), when it commits entry 1 (term 1)"},
 	// A command that comes again runs again.
-	{"raft-session-duplicates-run", 0, "n1 applies entries 2, 3, 4, 5, 6 and 7 of term 1."},
+	{"raft-session-duplicates-run", 0, "n1 applies entries 2, 3, 4, 5, 6 and 7 (term 1)."},
 	// A delete is told, and leaves nothing that an earlier one could be compared with.
 	{"gossip-antientropy-no-certificate", 10, "n2 was asked to delete b, and has nothing of it"},
 	// The dead are taken for alive in the incarnation in which they died.
-	{"gossip-swim-alive-overrides-dead", 173, "n3 is told that n1 is alive in incarnation 2"},
+	{"gossip-swim-alive-overrides-dead", 173, "n3 learns that n1 is alive in incarnation 2"},
 	// A site knows an owner up to a version that the message had no room for.
 	{"gossip-scuttlebutt-advances-past-the-cut", 84, "n2 learns key 4 of n3: v63, version 1, and knows n3 up to version 2"},
 	// A record is acknowledged before it is on the disk.
-	{"olep-ack-before-sync", 0, "n1 restarts at 2.100s and has lost the record from 0.100s (step 65), when it has record 7 of partition 0: x/d deleted."},
+	{"olep-ack-before-sync", 0, "n1 restarts at 2.100s and has lost the record from 0.100s (step 65), when it appends record 7 to partition 0: x/d deleted."},
 	// A payment that is there twice is posted twice.
 	{"olep-payment-posted-again", 10190, "n6 posts 1 to account f for payment a1, record 10"},
 	// A store forgets which transactions it has executed.

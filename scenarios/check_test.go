@@ -34,24 +34,24 @@ func TestCheck(t *testing.T) {
 		want string
 	}{
 		{"raft/kv", func(p *nemesis.Plan) { p.Ops[3].Kind = "push" }, `ops[3].kind: raft/kv has no operation "push"; choose from read, get, put, append, cas, delete`},
-		{"raft/kv", func(p *nemesis.Plan) { p.Nodes = 65 }, "nodes: a group has 64 members at most, not 65"},
-		{"raft/election", func(p *nemesis.Plan) { p.Nodes = 900_000 }, "nodes: a group has 64 members at most, not 900000"},
+		{"raft/kv", func(p *nemesis.Plan) { p.Nodes = 65 }, "nodes: a group has at most 64 members, not 65"},
+		{"raft/election", func(p *nemesis.Plan) { p.Nodes = 900_000 }, "nodes: a group has at most 64 members, not 900000"},
 		{"raft/kv", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:1], leader("leeder")) },
 			`faults[1].fault.role: no node ever has the role "leeder" in raft/kv; choose from "leader", "voter", "committer"`},
 		{"raft/kv", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:0], leader("next leader"), leader("voter")) }, ""},
 		{"disk/wal", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:0], leader("leader")) },
 			`faults[0].fault.role: no node ever has the role "leader" in disk/wal; the scenario declares none`},
-		{"disk/wal", func(p *nemesis.Plan) { p.Nodes = 2 }, "nodes: a journal is on one node, not on 2; its scenario has no cluster"},
-		{"raft/log", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "read", Arg: "abc"}} }, `ops[0].arg: "abc" of read is not an offset from 0 on`},
-		{"raft/log", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "append", Value: ""}} }, `ops[0].value: "" is no record; write one such as v17, each once`},
+		{"disk/wal", func(p *nemesis.Plan) { p.Nodes = 2 }, "nodes: a journal runs on one node, not 2"},
+		{"raft/log", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "read", Arg: "abc"}} }, `ops[0].arg: "abc" of read is not an offset of 0 or more`},
+		{"raft/log", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "append", Value: ""}} }, `ops[0].value: "" is not a valid record; use a unique value such as v17`},
 		{"disk/wal", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "append", Value: "v1", Arg: "-5"}} }, `ops[0].arg: "-5" of append is not a number from 0 to 65536`},
 		{"disk/wal", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "append", Value: "v1", Arg: "99999999999"}} },
 			`ops[0].arg: "99999999999" of append is not a number from 0 to 65536`},
 		{"raft/log", func(p *nemesis.Plan) {
 			p.Ops = []nemesis.Op{{Kind: "append", Value: "v1"}, {Kind: "read", Arg: "0"}, {Kind: "append", Value: "v2"}, {Kind: "append", Value: "v1"}}
-		}, `ops[3].value: v1 is the record of ops[0] already`},
-		{"arithmetic/active", func(p *nemesis.Plan) { p.Nodes = 65 }, "nodes: a group has 64 members at most, not 65"},
-		{"arithmetic/backup", func(p *nemesis.Plan) { p.Nodes = 65 }, "nodes: a group has 64 members at most, not 65"},
+		}, `ops[3].value: record v1 is already used by ops[0]`},
+		{"arithmetic/active", func(p *nemesis.Plan) { p.Nodes = 65 }, "nodes: a group has at most 64 members, not 65"},
+		{"arithmetic/backup", func(p *nemesis.Plan) { p.Nodes = 65 }, "nodes: a group has at most 64 members, not 65"},
 		{"arithmetic/active", func(p *nemesis.Plan) { p.Nodes = 64 }, ""},
 		{"arithmetic/arrival", func(p *nemesis.Plan) { p.Nodes = 65 }, ""},
 		{"raft/kv", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:0], waits("Voted"), waits("Applied")) }, ""},
@@ -60,7 +60,7 @@ func TestCheck(t *testing.T) {
 				`"BecameFollower", "BecameLeader", "BecamePreCandidate", "Committed", "Recovered", "SteppedDown", "Stopped", "Truncated", "Voted"`},
 		{"disk/naive-wipe", func(p *nemesis.Plan) { p.Faults = append(p.Faults[:0], waits("JournalSaw")) }, // by clients
 			`faults[0].on.fact: no server of disk/naive-wipe emits "JournalSaw"; choose from "JournalOpened"`},
-		{"disk/wal", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "post"}} }, `ops[0].value: missing; it is what the record says`},
+		{"disk/wal", func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "post"}} }, `ops[0].value: missing; it is the content of the record`},
 	} {
 		s, err := r.Find(c.name)
 		require.NoError(t, err)

@@ -20,9 +20,9 @@ func TestStreamPlansFit(t *testing.T) {
 		want string
 	}{
 		{func(*nemesis.Plan) {}, ""},
-		{func(p *nemesis.Plan) { p.Nodes = 1 }, "nodes: a broker and a worker are 2 nodes, not 1"},
+		{func(p *nemesis.Plan) { p.Nodes = 1 }, "nodes: a broker and a worker need 2 nodes, not 1"},
 		{func(p *nemesis.Plan) { p.Ops[3].Arg = "17" }, `ops[3].arg: "17" of click is not a number from 1 to 16`},
-		{func(p *nemesis.Plan) { p.Ops[3].Key = "a b" }, `ops[3].key: "a b" is no name of a user: a word`},
+		{func(p *nemesis.Plan) { p.Ops[3].Key = "a b" }, `ops[3].key: "a b" is not a valid user name; use a single word`},
 	} {
 		p := s.Plan(1)
 		p.Ops[3].Kind = "click"

@@ -115,7 +115,7 @@ func (p Protocol) fits(plan nemesis.Plan) error {
 // Fits refuses plans with more members than a group may have.
 func Fits(p nemesis.Plan, most int) error {
 	if p.Nodes > most {
-		return fmt.Errorf("nodes: a group has %d members at most, not %d", most, p.Nodes)
+		return fmt.Errorf("nodes: a group has at most %d members, not %d", most, p.Nodes)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func memberOf(node sim.Node) replicated.Member {
 	case interface{ Member() replicated.Member }:
 		return n.Member()
 	default:
-		panic(fmt.Sprintf("group: %T is no replicated.Member, and has no method Member that returns one", node))
+		panic(fmt.Sprintf("group: %T neither implements replicated.Member nor has a Member method that returns one", node))
 	}
 }
 
@@ -213,7 +213,7 @@ func (g *Group) countsWhatIsThere(leader sim.NodeID, counts *checkers.Property) 
 		}
 		match, has := l.(replicated.Matching).Match(id), m.(replicated.Entries)
 		if !agree(log, has, match) {
-			counts.Violatef("%v leads term %d and takes %v to have %d/%d (index/term), whose log ends at %d and has term %d there",
+			counts.Violatef("%v leads term %d and believes that %v has %d/%d (index/term), but that log ends at %d and has term %d there",
 				leader, l.Term(), id, match, log.TermOf(match), has.Last(), has.TermOf(match))
 			return
 		}

@@ -56,7 +56,7 @@ func TestWhatIsMissing(t *testing.T) {
 	require.PanicsWithValue(t, "group: a Protocol needs a Node", func() { Election("test/none", "", Protocol{}) })
 	r := Service{Protocol: onRaft(alone)}.Scenario("test/none", "").RunSeed(1, harness.Options{})
 	require.Equal(t, "group: a Service needs an Op", r.Detail)
-	require.PanicsWithValue(t, "group: *sim.spawned is no replicated.Member, and has no method Member that returns one", func() {
+	require.PanicsWithValue(t, "group: *sim.spawned neither implements replicated.Member nor has a Member method that returns one", func() {
 		KV("test/none", "", Protocol{Node: func(Options) sim.Node { return sim.Spawn(func(*sim.Proc) {}) }})
 	})
 }

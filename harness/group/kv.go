@@ -55,7 +55,7 @@ func KVOp(o nemesis.Op) replicated.Op {
 	case "delete":
 		op.Kind = replicated.KVDelete
 	default:
-		panic("group: a key-value store has no operation " + o.Kind)
+		panic("group: unknown key-value operation " + o.Kind)
 	}
 	return op
 }

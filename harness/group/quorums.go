@@ -73,7 +73,7 @@ func (g *Group) lookAtQuorum(id sim.NodeID, d *deafness, steps *checkers.Propert
 	case !d.looked:
 		d.looked, d.elapsed = true, elapsed
 	default:
-		steps.Violatef("%v still leads term %d, has heard from no quorum since %v, and looks after it every %v", id, m.Term(), since, patience)
+		steps.Violatef("%v still leads term %d without having heard from a quorum since %v, although it checks every %v", id, m.Term(), since, patience)
 		return
 	}
 	steps.Hold()

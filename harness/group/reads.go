@@ -65,7 +65,7 @@ func (r *reads) serve(id sim.NodeID, f replicated.ReadServed) {
 			continue
 		}
 		if f.Index < least.committed {
-			r.covers.Violatef("%v answers read %d with the entries up to %d, and %d were committed when it was asked", id, f.Token, f.Index, least.committed)
+			r.covers.Violatef("%v serves read %d at index %d, but index %d was committed before the read began", id, f.Token, f.Index, least.committed)
 			return
 		}
 		break

@@ -56,10 +56,10 @@ func eachRecordOnce(p nemesis.Plan) error {
 			continue
 		}
 		if _, err := strconv.ParseUint(strings.TrimPrefix(op.Value, "v"), 10, 63); err != nil || op.Value[0] != 'v' {
-			return fmt.Errorf("ops[%d].value: %q is no record; write one such as v17, each once", i, op.Value)
+			return fmt.Errorf("ops[%d].value: %q is not a valid record; use a unique value such as v17", i, op.Value)
 		}
 		if j, ok := first[op.Value]; ok {
-			return fmt.Errorf("ops[%d].value: %s is the record of ops[%d] already", i, op.Value, j)
+			return fmt.Errorf("ops[%d].value: record %s is already used by ops[%d]", i, op.Value, j)
 		}
 		first[op.Value] = i
 	}
@@ -68,7 +68,7 @@ func eachRecordOnce(p nemesis.Plan) error {
 
 // offsets refuses plans whose reads begin nowhere.
 func offsets(p nemesis.Plan) error {
-	return harness.ArgsAre(p, "an offset from 0 on", func(op nemesis.Op) bool {
+	return harness.ArgsAre(p, "an offset of 0 or more", func(op nemesis.Op) bool {
 		_, _, err := readRange(op.Arg)
 		return op.Kind == "append" || err == nil
 	})
@@ -99,7 +99,7 @@ func logOp(o nemesis.Op) replicated.LogOp {
 		}
 		return op
 	default:
-		panic("group: a log of records has no operation " + o.Kind)
+		panic("group: unknown log operation " + o.Kind)
 	}
 }
 

@@ -39,7 +39,7 @@ func (g *Group) watchVotes() {
 			g.seesVote(s.Node, votes)
 		case replicated.Committed:
 			if f.Index < committed[s.Node] {
-				grows.Violatef("%v takes the entries up to %d for committed, and has known %d to be", s.Node, f.Index, committed[s.Node])
+				grows.Violatef("%v lowers its commit index to %d from %d", s.Node, f.Index, committed[s.Node])
 				return
 			}
 			committed[s.Node] = f.Index

@@ -40,7 +40,7 @@ func (g *Group) FollowOne() {
 		},
 		Waiting: func() string {
 			if leaders > 2 {
-				return fmt.Sprintf("no leader lasted %v, of %d seen to come and go; %s", g.limits.Lasting, leaders, g.text())
+				return fmt.Sprintf("no leader lasted %v, out of %d elected; %s", g.limits.Lasting, leaders, g.text())
 			}
 			return g.text()
 		},
@@ -98,7 +98,7 @@ func (g *Group) ShareLog() {
 			text := fmt.Sprintf("the leader %s has %d entries", leader, end)
 			for _, id := range g.core() {
 				if m := g.member(id); !shares(id, leader, end) {
-					text += fmt.Sprintf(", %s has %d and knows %d to be committed", id, last(m), m.Committed())
+					text += fmt.Sprintf(", %s has %d with commit index %d", id, last(m), m.Committed())
 				}
 			}
 			return text
@@ -229,7 +229,7 @@ func (g *Group) text() string {
 		text = append(text, fmt.Sprintf("%s leads in term %d", leader, term))
 		for _, id := range g.core() {
 			if !g.run.Net.Whole(id, leader) {
-				text = append(text, fmt.Sprintf("it does not hear %s", id))
+				text = append(text, fmt.Sprintf("it cannot reach %s", id))
 			}
 		}
 	}
@@ -241,7 +241,7 @@ func (g *Group) text() string {
 		case g.halted(id):
 			text = append(text, fmt.Sprintf("%s has halted without a disk fault", id))
 		case m.Leader() == sim.Nobody:
-			text = append(text, fmt.Sprintf("%s follows nobody in term %d", id, m.Term()))
+			text = append(text, fmt.Sprintf("%s has no leader in term %d", id, m.Term()))
 		case m.Leader() == id:
 			text = append(text, fmt.Sprintf("%s still leads in term %d", id, m.Term()))
 		default:

@@ -36,7 +36,7 @@ func TestWhatNobodyLeadsFor(t *testing.T) {
 	crash := nemesis.Event{At: 2 * time.Second, Until: 2100 * time.Millisecond, Fault: nemesis.Crash{Target: node(1)}}
 	r := s.Run(s.Calm(3, crash), harness.Options{})
 	require.Equal(t, `eventually "all follow one leader"`, r.Property)
-	require.Equal(t, "after 8.15s without progress, 8.15s after all faults healed (Progress.Budget is 8.17s): nobody leads, n1 follows nobody "+
+	require.Equal(t, "after 8.15s without progress, 8.15s after all faults healed (Progress.Budget is 8.17s): nobody leads, n1 has no leader "+
 		"in term 1, n2 follows n1 in term 1, which is in term 1 and does not lead, n3 follows n1 in term 1, which is in term 1 and does not lead", r.Detail)
 
 	p := s.Calm(5, ever(2*time.Second, nemesis.Crash{Target: node(1)}), ever(2*time.Second, nemesis.Isolate{Target: node(5)}))

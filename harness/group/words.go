@@ -9,10 +9,10 @@ var serviceWords = func() *trace.Words {
 	w := Words("")
 	w.Says = append(w.Says,
 		trace.Saying{Match: `^ReadServed\{Token:(\d+) Index:(\d+)`, Say: "confirms read $1 at index $2", About: []string{"index $2"}},
-		trace.Saying{Match: `^DuplicateSuppressed\{(\S+)\}`, Say: "does not do $1 again", About: []string{"request $1"}},
+		trace.Saying{Match: `^DuplicateSuppressed\{(\S+)\}`, Say: "suppresses duplicate request $1", About: []string{"request $1"}},
 		trace.Saying{Match: `^Request\{(\S+) .*\}$`, Say: "sends $0", About: []string{"request $1"}},
-		trace.Saying{Match: `^Logged\{Offset:(\d+) Record:(.*)\}$`, Say: "has record $2 at offset $1", About: []string{"offset $1", "record $2"}},
-		trace.Saying{Match: `^Stopped\{Err:(.*)\}$`, Say: "stops, since its disk says $1"},
+		trace.Saying{Match: `^Logged\{Offset:(\d+) Record:(.*)\}$`, Say: "logs record $2 at offset $1", About: []string{"offset $1", "record $2"}},
+		trace.Saying{Match: `^Stopped\{Err:(.*)\}$`, Say: "halts on a disk error: $1"},
 	)
 	return w
 }()
@@ -24,18 +24,18 @@ func Words(scope string) *trace.Words {
 	return &trace.Words{
 		Says: []trace.Saying{
 			{Match: at + `BecameLeader\{Term:(\d+)`, Say: "becomes leader of term $1", About: []string{"term $1"}},
-			{Match: at + `BecameCandidate\{Term:(\d+)`, Say: "stands for election in term $1", About: []string{"term $1"}},
+			{Match: at + `BecameCandidate\{Term:(\d+)`, Say: "becomes a candidate in term $1", About: []string{"term $1"}},
 			{Match: at + `Voted\{Term:(\d+) For:(\w+)`, Say: "votes for $2 in term $1", About: []string{"term $1"}},
-			{Match: at + `SteppedDown\{Term:(\d+) Why:"?([^"}]*)`, Say: "does not lead term $1 any more: $2", About: []string{"term $1"}},
-			{Match: at + `Appended\{(\d+)/(\d+) `, Say: "has entry $1 of term $2 on its disk", About: []string{"entry $1/$2", "index $1"}, Leads: []string{"term $2"}},
-			{Match: at + `Truncated\{From:(\d+)`, Say: "drops its entries from $1 on", About: []string{"index $1"}},
-			{Match: at + `InstalledSnapshot\{Index:(\d+) Term:(\d+)`, Say: "has a snapshot of entries up to $1", About: []string{"index $1"}},
-			{Match: at + `Regrouped\{(.*)\}`, Say: "takes the group to be $1"},
-			{Match: at + `Committed\{(\d+)/(\d+) in term (\d+)`, Say: "takes entry $1 of term $2 for committed, in term $3", About: []string{"entry $1/$2", "index $1"}, Leads: []string{"term $3"}},
-			{Match: at + `Applied\{(\d+)/(\d+) `, Say: "applies entry $1 of term $2", About: []string{"entry $1/$2", "index $1"}},
-			{Match: at + `Recovered\{Term:(\d+) LastIndex:(\d+)`, Say: "finds term $1 and entries up to $2 on its disk"},
-			{Match: at + `VoteRequest\{Term:(\d+)`, Say: "asks for votes in term $1", About: []string{"term $1"}},
-			{Match: at + `AppendEntries\{Term:(\d+) .*Entries:(\d+)-(\d+)`, Say: "sends entries $2 to $3, in term $1", About: []string{"index $2", "index $3"}},
+			{Match: at + `SteppedDown\{Term:(\d+) Why:"?([^"}]*)`, Say: "steps down as leader of term $1: $2", About: []string{"term $1"}},
+			{Match: at + `Appended\{(\d+)/(\d+) `, Say: "persists entry $1 (term $2)", About: []string{"entry $1/$2", "index $1"}, Leads: []string{"term $2"}},
+			{Match: at + `Truncated\{From:(\d+)`, Say: "truncates its log from index $1", About: []string{"index $1"}},
+			{Match: at + `InstalledSnapshot\{Index:(\d+) Term:(\d+)`, Say: "installs a snapshot through index $1", About: []string{"index $1"}},
+			{Match: at + `Regrouped\{(.*)\}`, Say: "switches to configuration $1"},
+			{Match: at + `Committed\{(\d+)/(\d+) in term (\d+)`, Say: "commits entry $1 (term $2) while in term $3", About: []string{"entry $1/$2", "index $1"}, Leads: []string{"term $3"}},
+			{Match: at + `Applied\{(\d+)/(\d+) `, Say: "applies entry $1 (term $2)", About: []string{"entry $1/$2", "index $1"}},
+			{Match: at + `Recovered\{Term:(\d+) LastIndex:(\d+)`, Say: "recovers term $1 and its log through index $2"},
+			{Match: at + `VoteRequest\{Term:(\d+)`, Say: "requests votes in term $1", About: []string{"term $1"}},
+			{Match: at + `AppendEntries\{Term:(\d+) .*Entries:(\d+)-(\d+)`, Say: "sends entries $2 to $3 in term $1", About: []string{"index $2", "index $3"}},
 		},
 		Roles: []trace.Role{
 			{Match: at + `BecameLeader`, Role: "leader"},

@@ -60,10 +60,10 @@ func (m message) String() string {
 func words(w *trace.Words) *trace.Words {
 	with := *w
 	with.Says = append([]trace.Saying{
-		{Match: `^MsgVote\{Term:(\d+)`, Say: "asks for votes in term $1", About: []string{"term $1"}},
-		{Match: `^MsgApp\{Term:(\d+) .*Entries:(\d+)-(\d+)`, Say: "sends entries $2 to $3, in term $1", About: []string{"index $2", "index $3"}},
-		{Match: `^MsgSnap\{Term:(\d+) Snapshot:(\d+)/`, Say: "sends a snapshot of entries up to $2, in term $1", About: []string{"index $2"}},
-		{Match: `^MsgTimeoutNow\{Term:(\d+)`, Say: "hands term $1 over", About: []string{"term $1"}},
+		{Match: `^MsgVote\{Term:(\d+)`, Say: "requests votes in term $1", About: []string{"term $1"}},
+		{Match: `^MsgApp\{Term:(\d+) .*Entries:(\d+)-(\d+)`, Say: "sends entries $2 to $3 in term $1", About: []string{"index $2", "index $3"}},
+		{Match: `^MsgSnap\{Term:(\d+) Snapshot:(\d+)/`, Say: "sends a snapshot through index $2 in term $1", About: []string{"index $2"}},
+		{Match: `^MsgTimeoutNow\{Term:(\d+)`, Say: "transfers leadership of term $1", About: []string{"term $1"}},
 	}, w.Says...)
 	with.Background = append([]string{`^tick$`, `^MsgHeartbeat`, `^MsgApp\{[^E]*\}$`, `^MsgAppResp\{`}, w.Background...)
 	return &with

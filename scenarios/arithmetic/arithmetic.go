@@ -20,15 +20,15 @@ func Scenarios() []*harness.Scenario { return []*harness.Scenario{active, backup
 // Two ways to keep replicas equal, and one that fails.
 var (
 	active = onRaft(scenario("arithmetic/active",
-		"Replicas apply the commands of one log, +1 and *2, and stay equal.", arithmetic.ActiveActive))
+		"Active replication: replicas apply +1 and *2 in log order and stay equal.", arithmetic.ActiveActive))
 
 	backup = onRaft(scenario("arithmetic/backup",
-		"The primary computes, the log carries its results, and replicas stay equal.", arithmetic.PrimaryBackup))
+		"Primary-backup replication: the log carries the primary's results, and replicas stay equal.", arithmetic.PrimaryBackup))
 
 	// The demonstration needs no faults: two commands that cross on the network are enough.
 	arrival = func() *harness.Scenario {
 		s := scenario("arithmetic/arrival",
-			"A demonstration: replicas that apply commands as they arrive diverge.", arithmetic.ArrivalOrder)
+			"A demonstration: replicas that apply commands in arrival order diverge.", arithmetic.ArrivalOrder)
 		s.Anomaly = `always "replicas agree on each number"`
 		s.Facts = []string{"Applied"}
 		s.Space.Faults, s.Floors = nil, nil
@@ -104,7 +104,7 @@ func buildArithmetic(r *harness.Run, mode arithmetic.Mode) {
 			return // there is nothing to compare it with yet
 		}
 		if first := numbers[f.N-1]; f.Value != first {
-			agree.Violatef("number %d of %s is %d, that of another replica was %d", f.N, s.Node, f.Value, first)
+			agree.Violatef("number %d of %s is %d, but another replica computed %d", f.N, s.Node, f.Value, first)
 			return
 		}
 		agree.Hold()
@@ -133,7 +133,7 @@ func checkCommands(r *harness.Run) {
 		}
 		added, doubled := f.Value == (last.Value+1)%arithmetic.Modulus, f.Value == last.Value*2%arithmetic.Modulus
 		follows.Check(added && sent["+1"] || doubled && sent["*2"], func() string {
-			return fmt.Sprintf("number %d of %s is %d, and the number before it was %d", f.N, s.Node, f.Value, last.Value)
+			return fmt.Sprintf("number %d of %s is %d, but the previous number was %d", f.N, s.Node, f.Value, last.Value)
 		})
 		last = f
 	})

@@ -23,18 +23,18 @@ func Scenarios() []*harness.Scenario { return []*harness.Scenario{volume, zones,
 
 var (
 	volume = scenario("aurora/volume",
-		"A volume that only the log travels to: writers are replaced, gaps are filled by gossip, and what was acknowledged stays.", nil)
+		"An Aurora-style volume that ships only its log: acknowledged writes survive writer failover, and gossip fills gaps.", nil)
 
 	zones = losingZones(scenario("aurora/zones",
-		"A volume whose zones fail as a whole, one or more at a time: without one, clients are served all the same.", nil))
+		"An Aurora-style volume under outages of whole zones: it stays available with one zone down.", nil))
 
 	threeOfSix = demonstration(scenario("aurora/three-of-six",
-		"A demonstration: writes that are on three of six nodes are missed by a recovery that reads the other three.",
+		"A demonstration: with quorums of three out of six, recovery misses writes that are on the other three nodes.",
 		func(v *aurora.Volume) { v.WriteQuorum = 3 }),
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 8, Max: 16}, Window: nemesis.Range[time.Duration]{Min: 2 * time.Second, Max: 4 * time.Second}})
 
 	unfenced = demonstration(scenario("aurora/unfenced",
-		"A demonstration: storage nodes that know no epochs take what a writer sends that was replaced.",
+		"A demonstration: storage nodes without epochs accept writes from a deposed writer.",
 		func(v *aurora.Volume) { v.Unfenced = true }))
 )
 
@@ -73,7 +73,7 @@ func scenario(name, doc string, bend func(v *aurora.Volume)) *harness.Scenario {
 		Facts: []string{"Filled", "SteppedDown", "Acknowledged", "Suspected", "Returned", "Replaced"},
 		Fits: func(p nemesis.Plan) error {
 			if p.Nodes != nodes {
-				return fmt.Errorf("nodes: a volume has %d, in three zones with three storage nodes and an instance each; not %d", nodes, p.Nodes)
+				return fmt.Errorf("nodes: a volume needs %d (three zones, each with three storage nodes and an instance), not %d", nodes, p.Nodes)
 			}
 			return cmp.Or(checkArgs(p, "estrange", 1, 60_000), checkArgs(p, "limit", minLimit, 60_000))
 		},

@@ -34,7 +34,7 @@ func TestPlansByHand(t *testing.T) {
 	p.Ops = []nemesis.Op{{Kind: "limit", Arg: "1"}}
 	require.EqualError(t, volume.Check(p), `ops[0].arg: "1" of limit is not a number from 2 to 60000`)
 	p.Nodes = 9
-	require.EqualError(t, volume.Check(p), "nodes: a volume has 12, in three zones with three storage nodes and an instance each; not 9")
+	require.EqualError(t, volume.Check(p), "nodes: a volume needs 12 (three zones, each with three storage nodes and an instance), not 9")
 }
 
 // In this plan a zone is cut off while two other members of a group wait for gossip that comes every 9.6 s.

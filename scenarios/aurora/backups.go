@@ -65,7 +65,7 @@ func (b *backups) pointAt(then clock.Time) aurora.LSN {
 func (b *backups) checkStage(from sim.NodeID, m *aurora.Stage) {
 	durable := b.watch.writers.durable
 	if m.Through > durable {
-		b.staged.Violatef("%v archives group %d up to record %d; the durable point is %d", from, m.Group, m.Through, durable)
+		b.staged.Violatef("%v archives group %d through record %d, but the durable point is %d", from, m.Group, m.Through, durable)
 	}
 	for _, record := range m.Records {
 		b.staged.Check(record.LSN <= durable && !b.watch.history.Annuls(record.LSN), func() string {
@@ -79,12 +79,12 @@ func (b *backups) checkStage(from sim.NodeID, m *aurora.Stage) {
 func (b *backups) checkRestore(then clock.Time) {
 	pages, durable := b.Restore(then)
 	if want := b.pointAt(then); durable != want {
-		b.restored.Violatef("as of %v the archive restores up to record %d, and had received all up to record %d", then, durable, want)
+		b.restored.Violatef("as of %v the archive restores through record %d, but it had received everything through record %d", then, durable, want)
 	}
 	for _, key := range b.watch.run.Scenario.Space.Keys {
 		switch row, index, want := pages[key], pages["index/"+key], b.watch.valueAt(key, durable); {
 		case row != want || index != want:
-			b.restored.Violatef("as of %v, record %d, %s is %q and its index entry %q, where %q was written", then, durable, key, row, index, want)
+			b.restored.Violatef("as of %v (record %d), %s is %q and its index entry is %q, but %q was written", then, durable, key, row, index, want)
 		case want != "":
 			b.restored.Hold()
 		}
@@ -123,7 +123,7 @@ func (w *watch) missingCopy(target aurora.LSN) string {
 		return ""
 	}
 	if archived := w.backups.pointAt(w.run.World.Now()); archived < target {
-		return fmt.Sprintf("the archive has the volume up to record %d, and record %d was acknowledged", archived, target)
+		return fmt.Sprintf("the archive ends at record %d, but record %d was acknowledged", archived, target)
 	}
 	return w.laggingMember(target)
 }
@@ -137,7 +137,7 @@ func (w *watch) laggingMember(target aurora.LSN) string {
 		tail := w.writers.tailOf(group, w.history, target)
 		for _, id := range members.Sets[0] {
 			if has := w.stores.nodes[id].complete[group]; has < tail {
-				return fmt.Sprintf("%v has group %d up to record %d, and record %d is durable", id, group, has, tail)
+				return fmt.Sprintf("%v has group %d only through record %d, but record %d is durable", id, group, has, tail)
 			}
 		}
 	}

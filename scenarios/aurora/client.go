@@ -98,7 +98,7 @@ func served(r *harness.Run, idle func() bool) harness.Progress {
 	return harness.Progress{
 		Budget:  30 * time.Second, // several recoveries, of which each may interrupt the one before
 		Await:   func() (progress uint64, done bool) { return answers(), idle() },
-		Waiting: func() string { return fmt.Sprintf("%d operations have succeeded, and there are more to do", answers()) },
+		Waiting: func() string { return fmt.Sprintf("%d operations have succeeded and more are pending", answers()) },
 		Nothing: r.Unanswered,
 	}
 }

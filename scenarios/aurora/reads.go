@@ -79,7 +79,7 @@ func (r *reads) onSend(p *sim.Packet) {
 func (r *reads) checkFollows(id sim.NodeID, state instanceState, view *aurora.View) {
 	if view.Epoch == state.Epoch && view.Point > 0 {
 		r.follows.Check(state.Durable >= view.Point, func() string {
-			return fmt.Sprintf("%v is told of durable point %d in epoch %d, and stays at %d", id, view.Point, view.Epoch, state.Durable)
+			return fmt.Sprintf("%v learns of durable point %d in epoch %d, but stays at %d", id, view.Point, view.Epoch, state.Durable)
 		})
 	}
 }
@@ -89,7 +89,7 @@ func (r *reads) checkValue(from sim.NodeID, key, value string, points ...aurora.
 	durable := r.watch.writers.durable
 	switch {
 	case !slices.ContainsFunc(points, func(at aurora.LSN) bool { return at <= durable && r.watch.valueAt(key, at) == value }):
-		r.exact.Violatef("%v returns %q for %s as of record %d, where it was %q; the durable point is %d",
+		r.exact.Violatef("%v returns %q for %s as of record %d, when the value was %q; the durable point is %d",
 			from, value, key, points[0], r.watch.valueAt(key, points[0]), durable)
 	case value != "":
 		r.exact.Hold()
@@ -105,6 +105,6 @@ func (r *reads) checkConfirmed(from sim.NodeID, q *query) {
 		confirmed = confirmed || g.hasQuorum(r.watch.volume.WriteQuorum, func(a aurora.Ack) bool { return a.Round > round })
 	}
 	r.confirmed.Check(confirmed, func() string {
-		return fmt.Sprintf("%v answers a read of %s in epoch %d, and no write quorum has answered it since the request", from, q.Key, q.Epoch)
+		return fmt.Sprintf("%v serves a read of %s in epoch %d without hearing from a write quorum since the request", from, q.Key, q.Epoch)
 	})
 }

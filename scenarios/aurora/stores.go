@@ -73,7 +73,7 @@ func (s *stores) checkAck(id sim.NodeID, m *aurora.Ack) {
 	has := s.run.World.Node(id).(*aurora.Storage).Records(m.Group)
 	for at := m.Complete; at > 0 && !slices.Contains(node.records[m.Group], at); at = s.writers.records[at].Prev {
 		if !s.contains(has, at) {
-			s.keeps.Violatef("%v acknowledges group %d up to record %d, and lacks record %d", id, m.Group, m.Complete, at)
+			s.keeps.Violatef("%v acknowledges group %d through record %d, but lacks record %d", id, m.Group, m.Complete, at)
 			return
 		}
 		node.records[m.Group] = append(node.records[m.Group], at)
@@ -83,7 +83,7 @@ func (s *stores) checkAck(id sim.NodeID, m *aurora.Ack) {
 
 func (s *stores) checkOpened(id sim.NodeID, m *aurora.Opened) {
 	if adopted := s.nodes[id].history; m.History.Epoch < adopted {
-		s.keeps.Violatef("%v reports the history of epoch %d, and has acknowledged that of epoch %d", id, m.History.Epoch, adopted)
+		s.keeps.Violatef("%v reports the history of epoch %d after acknowledging that of epoch %d", id, m.History.Epoch, adopted)
 	}
 	for group, has := range m.Records {
 		s.checkKept(id, group, has)

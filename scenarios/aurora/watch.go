@@ -92,7 +92,7 @@ func watchVolume(r *harness.Run, v aurora.Volume) *watch {
 		case aurora.Wrote:
 			r.SetRole("author", s.Node)
 			if f.Value != "" && (w.at[f.Value] != 0 || w.refused[f.Value]) {
-				w.once.Violatef("%v writes %s to %s, which was written before or refused", s.Node, f.Value, f.Key)
+				w.once.Violatef("%v writes %s to %s, although that write was already applied or rejected", s.Node, f.Value, f.Key)
 			}
 			w.writes = append(w.writes, f)
 			w.at[f.Value] = f.At
@@ -143,7 +143,7 @@ func (w *watch) recovered(h *aurora.History) {
 	w.history = h
 	w.truncated = slices.ContainsFunc(w.writes, func(f aurora.Wrote) bool { return h.Annuls(f.At) })
 	if i := slices.IndexFunc(w.acked, h.Annuls); i >= 0 {
-		w.stays.Violatef("the writer of epoch %d has truncated record %d, which a client was told to be durable", h.Epoch, w.acked[i])
+		w.stays.Violatef("the writer of epoch %d truncated record %d, which was acknowledged to a client as durable", h.Epoch, w.acked[i])
 		return
 	}
 	if i := slices.IndexFunc(w.seen, h.Annuls); i >= 0 {
@@ -164,7 +164,7 @@ func (w *watch) acknowledged(f aurora.Acknowledged) {
 		return // no later recovery to compare with yet
 	}
 	w.stays.Check(!w.history.Annuls(f.At), func() string {
-		return fmt.Sprintf("the writer of epoch %d tells a client that record %d is durable, which epoch %d has truncated", f.Epoch, f.At, w.history.Epoch)
+		return fmt.Sprintf("the writer of epoch %d acknowledges record %d as durable, but epoch %d truncated it", f.Epoch, f.At, w.history.Epoch)
 	})
 }
 
@@ -173,7 +173,7 @@ func (w *watch) checkAnswer(key, value string, done bool) {
 	at := w.at[value]
 	w.refused[value] = !done
 	w.once.Check(done && slices.Contains(w.acked, at) || !done && at == 0, func() string {
-		return fmt.Sprintf("a client is told that its write of %s to %s is done: %t; its record is %d", value, key, done, at)
+		return fmt.Sprintf("a client's write of %s to %s is reported as done: %t; its record is %d", value, key, done, at)
 	})
 }
 
@@ -200,7 +200,7 @@ func (w *watch) glance(key, row, index string) {
 	if row == "" && index == "" {
 		return
 	}
-	w.whole.Check(row == index, func() string { return fmt.Sprintf("the row of %s is %q, and its index entry %q", key, row, index) })
+	w.whole.Check(row == index, func() string { return fmt.Sprintf("the row of %s is %q, but its index entry is %q", key, row, index) })
 }
 
 // judge looks into the nodes when all is over.

@@ -203,7 +203,7 @@ func (w *writers) checkRegrouping(m *aurora.Regrouped) {
 		return
 	}
 	w.metadata.Check(m.Epoch == w.epoch && m.Now.Version == last.Version+1, func() string {
-		return fmt.Sprintf("epoch %d changes group %d from version %d to %d, and the latest epoch is %d",
+		return fmt.Sprintf("epoch %d changes group %d from version %d to %d, but the latest epoch is %d",
 			m.Epoch, m.Group, last.Version, m.Now.Version, w.epoch)
 	})
 	w.members[m.Group] = m.Now
@@ -227,7 +227,7 @@ func (w *writers) checkReplacement(m *aurora.Regroup) {
 		}
 		if tail := w.tailOf(m.Group, t.history, max(t.durable, endOf(t.history))); tail > 0 {
 			w.replacement.Check(g.acks[id].Complete >= tail, func() string {
-				return fmt.Sprintf("epoch %d makes %v a member of group %d, with records up to %d; record %d is durable",
+				return fmt.Sprintf("epoch %d adds %v to group %d with records only through %d, but record %d is durable",
 					m.Epoch, id, m.Group, g.acks[id].Complete, tail)
 			})
 		}
@@ -239,7 +239,7 @@ func (w *writers) checkRecovery(t *term) {
 		set := g.members.Sets[0]
 		heard := countNodes(set, func(id sim.NodeID) bool { return slices.Contains(t.opened, id) })
 		w.recovery.Check(heard >= w.volume.ReadQuorum, func() string {
-			return fmt.Sprintf("the recovery of epoch %d has heard %v: %d of the nodes %v of group %d, and a read quorum is %d",
+			return fmt.Sprintf("recovery in epoch %d heard from %v: %d of the nodes %v of group %d, but a read quorum is %d",
 				t.epoch, t.opened, heard, set, number, w.volume.ReadQuorum)
 		})
 	}
@@ -256,7 +256,7 @@ func (w *writers) checkTruncation(t *term) {
 		}
 		reach := earlier.durable + w.volume.Limit
 		w.truncation.Check(endOf(t.history) >= reach, func() string {
-			return fmt.Sprintf("epoch %d truncates up to record %d, and the writer of epoch %d may write up to record %d",
+			return fmt.Sprintf("epoch %d truncates through record %d, but the writer of epoch %d may write through record %d",
 				t.epoch, endOf(t.history), earlier.epoch, reach)
 		})
 	}
@@ -279,7 +279,7 @@ func (w *writers) checkAllocation(t *term, r *aurora.Record) {
 				t.epoch, r.LSN, t.durable, w.volume.Limit)
 		})
 	case *known != *r:
-		w.limit.Violatef("the writer of epoch %d sends record %+v, which was %+v", t.epoch, *r, *known)
+		w.limit.Violatef("the writer of epoch %d sends record %+v, which was previously %+v", t.epoch, *r, *known)
 	}
 }
 
@@ -291,7 +291,7 @@ func (w *writers) checkDurable(epoch uint64, point aurora.LSN) {
 	}
 	t.durable, w.durable = point, max(w.durable, point)
 	if last := w.records[point]; point != endOf(t.history) && (last == nil || !last.End) {
-		w.quorum.Violatef("the writer of epoch %d announces durable point %d, where no mini-transaction ends", epoch, point)
+		w.quorum.Violatef("the writer of epoch %d announces durable point %d, which is not the end of a mini-transaction", epoch, point)
 	}
 	for number, g := range t.groups {
 		tail := w.tailOf(number, t.history, point)

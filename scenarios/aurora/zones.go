@@ -40,7 +40,7 @@ func init() {
 		},
 		Strike:      ZoneOutage.strike,
 		StrikesDown: true,
-		Harms:       func(ZoneOutage, []sim.NodeID) string { return "an outage of a zone must have an end" },
+		Harms:       func(ZoneOutage, []sim.NodeID) string { return "a zone outage must have an end" },
 		Nodes:       zoneCount,
 		Late:        true,
 	})
@@ -133,7 +133,7 @@ func judgeOutages(r *harness.Run) {
 			continue
 		}
 		served.Check(ok > 0, func() string {
-			return fmt.Sprintf("of %d operations from %v to %v, in the time of %v, none has succeeded", asked, from, until, e.Fault)
+			return fmt.Sprintf("none of %d operations between %v and %v succeeded during %v", asked, from, until, e.Fault)
 		})
 	}
 }

@@ -29,7 +29,7 @@ func amount(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 
 func fits(p nemesis.Plan) error {
 	if p.Nodes < 2 {
-		return errors.New("nodes: there must be a coordinator and a party")
+		return errors.New("nodes: a coordinator and at least one participant are required")
 	}
 	return harness.ArgsAre(p, "an amount from 1 to 1000", func(op nemesis.Op) bool {
 		n, err := strconv.Atoi(op.Arg)
@@ -88,7 +88,7 @@ func (b *bank) work(open func(p *sim.Proc, number int) teller) {
 			n := b.open()
 			return 1<<32 - uint64(n), n == 0
 		},
-		Waiting: func() string { return fmt.Sprintf("%d are not over at all nodes", b.open()) },
+		Waiting: func() string { return fmt.Sprintf("%d transactions have not finished on every node", b.open()) },
 		Nothing: r.Unanswered,
 	}.After(tail))
 }
@@ -128,7 +128,7 @@ func (b *bank) do(p *sim.Proc, t teller, op nemesis.Op, name string, patience ti
 		switch {
 		case fate == commit.IsCommitted:
 			if op.Kind == "total" && b.kept != nil {
-				b.kept.Check(sum == 0, func() string { return fmt.Sprintf("all accounts together have %d, and began with 0", sum) })
+				b.kept.Check(sum == 0, func() string { return fmt.Sprintf("the accounts sum to %d instead of 0", sum) })
 			}
 			operation.OK(append(seen, txn[len(looks):]...))
 			return
@@ -195,7 +195,7 @@ func (b *bank) checkEntries() {
 		for i, e := range b.contents(account) {
 			// A change names the entries that were there before it, and so fits one place only.
 			if !slices.Contains(b.asked[e.Name], commit.Change{Account: account, Seen: i, Entry: e}) {
-				whole.Violatef("entry %d of account %s is %+v, and its client asked for %+v", i+1, account, e, b.asked[e.Name])
+				whole.Violatef("entry %d of account %s is %+v, but its client requested %+v", i+1, account, e, b.asked[e.Name])
 				return
 			}
 			count[e.Name]++
@@ -206,7 +206,7 @@ func (b *bank) checkEntries() {
 		return // a request that its client gave up on has arrived late
 	}
 	for _, name := range names {
-		whole.Check(count[name] == 2, func() string { return fmt.Sprintf("transfer %s is in one of its two accounts", name) })
+		whole.Check(count[name] == 2, func() string { return fmt.Sprintf("transfer %s appears in only one of its two accounts", name) })
 	}
 }
 
@@ -228,7 +228,7 @@ func (b *bank) checkReads() {
 			}
 			has := final[read.Key]
 			stays.Check(len(has) >= len(read.List) && slices.Equal(has[:len(read.List)], read.List), func() string {
-				return fmt.Sprintf("%s has read %v in account %s, which ends up with %v", b.run.Name(op.Client), read.List, read.Key, has)
+				return fmt.Sprintf("%s read %v in account %s, whose final entries are %v", b.run.Name(op.Client), read.List, read.Key, has)
 			})
 		}
 	}

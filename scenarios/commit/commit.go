@@ -18,23 +18,23 @@ func Scenarios() []*harness.Scenario {
 
 var (
 	twoPhase = scenario("commit/two-phase",
-		"Two-phase commit with presumed abort: all parties decide alike, and wait for a coordinator that is down.",
+		"Two-phase commit with presumed abort: participants agree, and block while the coordinator is down.",
 		func(r *harness.Run) { buildTwoPhase(r, 0) })
 
 	heuristic = demonstration(scenario("commit/heuristic",
-		"A demonstration: parties that are in doubt for too long abort by themselves, as in XA, and others have committed.",
+		"A demonstration: in-doubt participants time out and abort heuristically, as in XA, after others have committed.",
 		func(r *harness.Run) { buildTwoPhase(r, 3) }), "crash")
 
 	threePhase = withoutCuts(scenario("commit/three-phase",
-		"Three-phase commit: parties go on without their coordinator, as long as only crashes keep nodes from answering.",
+		"Three-phase commit: participants finish without their coordinator, provided that crashes are the only faults.",
 		buildThreePhase))
 
 	partitioned = demonstration(withoutCuts(scenario("commit/three-phase-partitioned",
-		"A demonstration: the two sides of a partition take each other for crashed, and decide by themselves.",
+		"A demonstration: under a partition, each side of three-phase commit presumes the other crashed and decides alone.",
 		buildThreePhase)), "isolate")
 
 	onLogs = onGroups(scenario("commit/replicated",
-		"Two-phase commit whose coordinator and parties are groups on Raft: transactions go on while a node is gone.", buildReplicated))
+		"Two-phase commit across Raft groups: transactions make progress while a node is down.", buildReplicated))
 )
 
 func scenario(name, doc string, build func(r *harness.Run)) *harness.Scenario {

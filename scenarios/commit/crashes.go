@@ -36,7 +36,7 @@ func (w *watch) watchCrashes() {
 		case commit.Recovered:
 			entries := w.recovers(s.Node.String(), f)
 			if f.Entries != entries {
-				outlasts.Violatef("%v has %d entries after a crash, and had %d", s.Node, f.Entries, entries)
+				outlasts.Violatef("%v has %d entries after a crash, but had %d before", s.Node, f.Entries, entries)
 			}
 			outlasts.HoldFor(entries)
 			if len(f.Doubts) > 0 {
@@ -117,7 +117,7 @@ func (w *watch) watchSuccessors(longest time.Duration) {
 			return // it has crashed since
 		}
 		ends.Check(r.World.Now().Sub(began) <= longest, func() string {
-			return fmt.Sprintf("%v was in doubt of %v for %v, and %v is enough", id, tx, r.World.Now().Sub(began), longest)
+			return fmt.Sprintf("%v was in doubt about %v for %v; the limit is %v", id, tx, r.World.Now().Sub(began), longest)
 		})
 		if !r.World.Up(tx.Coordinator()) {
 			without.Hold()

@@ -28,7 +28,7 @@ func onGroups(s *harness.Scenario) *harness.Scenario {
 	s.Floors = []harness.Floor{{Count: "ok", Least: 25}, {Count: "clients", Least: 2}, {Count: "crashes", Least: 3}, {Count: "virtual ms", Least: 20_000}}
 	s.Fits = func(p nemesis.Plan) error {
 		if p.Nodes < copies {
-			return fmt.Errorf("nodes: a group has %d members, so there must be as many", copies)
+			return fmt.Errorf("nodes: at least %d are required, one for each member of a group", copies)
 		}
 		return fits(p)
 	}
@@ -127,7 +127,7 @@ func watchGroupVotes(r *harness.Run) {
 			missing := func(party string) bool { return !slices.Contains(promised[f.Tx], party) }
 			if f.Committed {
 				unanimous.Check(len(promised[f.Tx]) > 0 && !slices.ContainsFunc(asked[f.Tx], missing), func() string {
-					return fmt.Sprintf("%v is committed; %v were asked, and %v have promised", f.Tx, asked[f.Tx], promised[f.Tx])
+					return fmt.Sprintf("%v is committed, but of the participants %v only %v voted to commit", f.Tx, asked[f.Tx], promised[f.Tx])
 				})
 			}
 		}

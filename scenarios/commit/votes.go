@@ -115,7 +115,7 @@ func (b *ballots) watchPresumedAbort() {
 	check := func(coordinator sim.NodeID, tx commit.Tx, remembers bool) {
 		waiting := b.find(tx, func(_ sim.NodeID, p *participant) bool { return p.promised && !p.acked })
 		remembered.Check(remembers || len(waiting) == 0, func() string {
-			return fmt.Sprintf("%v has forgotten that %v is committed, and %v have not acknowledged it", coordinator, tx, waiting)
+			return fmt.Sprintf("%v forgot that %v is committed before %v acknowledged it", coordinator, tx, waiting)
 		})
 	}
 	sim.On(w, func(s *sim.Step, f commit.Forgotten) { check(s.Node, f.Tx, false) })
@@ -130,7 +130,7 @@ func (b *ballots) watchPresumedAbort() {
 	sim.On(w, func(s *sim.Step, f commit.Recovered) {
 		for _, tx := range slices.Sorted(maps.Keys(b.txs)) {
 			if p := b.txs[tx].parties[s.Node]; p != nil && p.promised && !p.informed {
-				kept.Check(slices.Contains(f.Doubts, tx), func() string { return fmt.Sprintf("%v boots without its promise for %v", s.Node, tx) })
+				kept.Check(slices.Contains(f.Doubts, tx), func() string { return fmt.Sprintf("%v restarts without its vote to commit %v", s.Node, tx) })
 			}
 		}
 	})
@@ -146,7 +146,7 @@ func (b *ballots) watchPreCommits() {
 			return p.promised && !p.prepared && !p.ended && w.Up(id) && w.Node(id) == p.incarnation
 		})
 		certain.Check(len(uncertain) == 0, func() string {
-			return fmt.Sprintf("%v commits %v, and %v do not know that all have promised", by, tx, uncertain)
+			return fmt.Sprintf("%v commits %v before %v have pre-committed", by, tx, uncertain)
 		})
 	}
 	sim.On(w, func(s *sim.Step, f commit.Committed) { check(s.Node, f.Tx) })

@@ -144,7 +144,7 @@ func (a *acceptors) promise(id sim.NodeID, ballot uint64) {
 // enter checks that a member takes part in a ballot that it may take part in.
 func (a *acceptors) enter(id sim.NodeID, ballot uint64) {
 	if promised := a.by[id].promised; ballot < promised {
-		a.keeps.Violatef("%v takes part in ballot %d, and has promised ballot %d", id, ballot, promised)
+		a.keeps.Violatef("%v takes part in ballot %d after promising ballot %d", id, ballot, promised)
 		return
 	}
 	if a.by[id].promised > 0 {
@@ -158,7 +158,7 @@ func (a *acceptors) install(id sim.NodeID, f replicated.InstalledSnapshot) {
 	a.by[id].applied = f.Index
 	chosen := a.at(f.Index).chosen
 	a.covers.Check(chosen != nil && chosen.Term == f.Term, func() string {
-		return fmt.Sprintf("%v has a snapshot up to slot %d and term %d, and no entry of that term is chosen there", id, f.Index, f.Term)
+		return fmt.Sprintf("%v has a snapshot through slot %d with term %d, but no entry of that term is chosen there", id, f.Index, f.Term)
 	})
 }
 
@@ -167,7 +167,7 @@ func (a *acceptors) lead(id sim.NodeID, ballot uint64) {
 	asked := a.behind(a.by[id].applied)
 	a.asked[ballot], a.by[id].leads = asked, ballot
 	if !asked.quorum(a.promises[ballot], a.phase1) {
-		a.elected.Violatef("%v leads ballot %d, which %v have promised to take part in, and they are no quorum of %v", id, ballot, a.promises[ballot], asked.Members)
+		a.elected.Violatef("%v leads ballot %d with promises from %v, which is not a quorum of %v", id, ballot, a.promises[ballot], asked.Members)
 		return
 	}
 	a.elected.Hold()
@@ -182,11 +182,11 @@ func (a *acceptors) apply(id sim.NodeID, e *replicated.Entry) {
 	if ballot := by.in; by.leads == ballot {
 		decide := a.behind(e.Index - 1)
 		if a.asked[ballot] != decide {
-			a.elected.Violatef("%v leads ballot %d, and takes slot %d for chosen, where %v decide: it has asked %v", id, ballot, e.Index, decide.Members, a.asked[ballot].Members)
+			a.elected.Violatef("%v leads ballot %d and considers slot %d chosen; its acceptors are %v, but it consulted %v", id, ballot, e.Index, decide.Members, a.asked[ballot].Members)
 			return
 		}
 		if a.at(e.Index).chosen == nil && !decide.quorum(a.have(e.Index, ballot), a.phase2) {
-			a.counted.Violatef("%v leads ballot %d, and takes slot %d for chosen, which only %v have accepted", id, ballot, e.Index, a.have(e.Index, ballot))
+			a.counted.Violatef("%v leads ballot %d and considers slot %d chosen, but only %v accepted it", id, ballot, e.Index, a.have(e.Index, ballot))
 			return
 		}
 		a.counted.Hold()
@@ -225,7 +225,7 @@ func (a *acceptors) accept(id sim.NodeID, p journal.Proposal) {
 	}
 	same := &at.proposals[i]
 	if *same.Entry != *p.Entry {
-		a.one.Violatef("%v accepts another entry in slot %d and ballot %d than somebody else", id, p.Index, p.Ballot)
+		a.one.Violatef("%v accepts an entry in slot %d and ballot %d that differs from another acceptor's", id, p.Index, p.Ballot)
 		return
 	}
 	a.one.Hold()
@@ -244,7 +244,7 @@ func (a *acceptors) accept(id sim.NodeID, p journal.Proposal) {
 func (a *acceptors) end(id sim.NodeID, p journal.Proposal) bool {
 	before := a.at(p.Index - 1).proposals
 	if i := slices.IndexFunc(before, func(other proposal) bool { return other.Ballot == p.Ballot }); i >= 0 && before[i].Entry.ChangesSeats() {
-		a.ends.Violatef("%v accepts an entry in slot %d and ballot %d, in which the slot before it is to change the group", id, p.Index, p.Ballot)
+		a.ends.Violatef("%v accepts an entry in slot %d and ballot %d, although the previous slot holds a reconfiguration in that ballot", id, p.Index, p.Ballot)
 		return false
 	}
 	a.ends.Hold()
@@ -336,7 +336,7 @@ func (a *acceptors) regroup(id sim.NodeID, now replicated.Members) {
 	}
 	known := a.behind(by.applied)
 	if !slices.Equal(known.Voters, now.Voters) || !slices.Equal(known.Learners, now.Learners) {
-		a.agree.Violatef("%v takes the group behind slot %d to be %v, and it is %v", id, by.applied, now, known.Members)
+		a.agree.Violatef("%v believes that the configuration after slot %d is %v, but it is %v", id, by.applied, now, known.Members)
 		return
 	}
 	if by.applied > 0 {
@@ -367,7 +367,7 @@ func (a *acceptors) restart(id sim.NodeID, f replicated.Recovered) {
 		return
 	}
 	if f.Term < was.promised || f.LastIndex < was.last {
-		a.keeps.Violatef("%v comes back with ballot %d and slots up to %d, and has had ballot %d and slots up to %d", id, f.Term, f.LastIndex, was.promised, was.last)
+		a.keeps.Violatef("%v restarts with ballot %d and slots through %d, but had ballot %d and slots through %d", id, f.Term, f.LastIndex, was.promised, was.last)
 		return
 	}
 	a.keeps.Hold()

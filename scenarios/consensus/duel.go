@@ -13,7 +13,7 @@ import (
 
 // duel is that of two proposers that never pause. There are no faults: messages that cross are enough.
 var duel = func() *harness.Scenario {
-	s := decree("consensus/duel", "A demonstration: two proposers of single-decree Paxos keep each other from deciding.",
+	s := decree("consensus/duel", "A demonstration: two dueling proposers livelock single-decree Paxos.",
 		2, func(sim.Env) time.Duration { return 0 })
 	s.Anomaly = `eventually "a value is decided"`
 	return s
@@ -33,7 +33,7 @@ func decree(name, doc string, proposers int, pause func(env sim.Env) time.Durati
 		Name: name, Doc: doc, Space: space, Tail: time.Second,
 		Facts: []string{"Decided"},
 		Words: &trace.Words{Says: []trace.Saying{
-			{Match: `^Decided\{Ballot:(\d+) Value:(\w+)`, Say: "has $2 decided, in ballot $1", About: []string{"what $2"}},
+			{Match: `^Decided\{Ballot:(\d+) Value:(\w+)`, Say: "decides $2 in ballot $1", About: []string{"what $2"}},
 		}},
 		Build: func(r *harness.Run) {
 			r.AddServers(func(id sim.NodeID) sim.Node {
@@ -57,7 +57,7 @@ func watchDecree(r *harness.Run) {
 			return
 		}
 		if decided != "" && f.Value != decided {
-			one.Violatef("%v has %s decided, and %s was decided before", s.Node, f.Value, decided)
+			one.Violatef("%v decides %s, but %s was already decided", s.Node, f.Value, decided)
 			return
 		}
 		decided = f.Value
@@ -66,6 +66,6 @@ func watchDecree(r *harness.Run) {
 	r.Liveness("a value is decided", harness.Progress{
 		Budget:  time.Second,
 		Await:   func() (progress uint64, done bool) { return 0, decided != "" },
-		Waiting: func() string { return "each proposer has begun anew before the other one was done" },
+		Waiting: func() string { return "each proposer starts a new ballot before the other finishes" },
 	})
 }

@@ -111,7 +111,7 @@ func keysOf(p nemesis.Plan) (keys []string) {
 func (g *masterGroup[V]) kept(at sim.NodeID, k masters.Kept[V]) {
 	if id := (updateID{k.Client, k.Request}); k.Client != sim.Nobody {
 		if g.done[id] {
-			g.once.Violatef("%v does request %d of %v again", at, k.Request, k.Client)
+			g.once.Violatef("%v executes request %d of %v twice", at, k.Request, k.Client)
 			return
 		}
 		g.done[id] = true
@@ -219,12 +219,12 @@ func (c *masterClient[V]) ask(master sim.NodeID, key string, do masters.Update[V
 		}
 		if do != nil {
 			c.group.acked.Check(c.group.done[updateID{c.ID(), c.asked}], func() string {
-				return fmt.Sprintf("%v has acknowledged request %d of %v, and not stated that it has it", master, c.asked, c.ID())
+				return fmt.Sprintf("%v acknowledged request %d of %v without reporting that it stored it", master, c.asked, c.ID())
 			})
 		}
 		value = answer.(*masters.Answer[V]).Value
 		c.group.current.Check(slices.Contains(c.group.stated[at][since:], sim.DeepHash(value)), func() string {
-			return fmt.Sprintf("%v tells %v that %s is %v, which its disk has not had since the request", master, c.ID(), key, value)
+			return fmt.Sprintf("%v tells %v that %s is %v, a value that was not on its disk at any time since the request", master, c.ID(), key, value)
 		})
 		return value, true
 	}
@@ -233,12 +233,12 @@ func (c *masterClient[V]) ask(master sim.NodeID, key string, do masters.Update[V
 
 var masterWords = &trace.Words{
 	Says: []trace.Saying{
-		{Match: `^Kept\[Register\]\{Key:(\S+) Value:(\S+) at (\S+) Client`, Say: "has $2 in $1, written at $3 by the clock of its master", About: []string{"what $2", "key $1"}},
-		{Match: `^Kept\[Siblings\]\{Key:(\S+) Value:(\S+)@\S+ of`, Say: "has $2 in $1", About: []string{"what $2", "key $1"}},
-		{Match: `^Kept\[Siblings\]\{Key:(\S+) Value:(\S+)@\S+ (\S+)@\S+ of`, Say: "has $2 and $3 in $1, side by side", About: []string{"what $2", "what $3", "key $1"}},
-		{Match: `^Kept\[Siblings\]\{Key:(\S+) Value:(\S+)@\S+ (\S+)@\S+ \S+@.* of`, Say: "has $2, $3 and others in $1, side by side", About: []string{"what $2", "what $3", "key $1"}},
-		{Match: `^Kept\[Cart\]\{Key:(\S+) Value:\{Items:(.*) of .* Points:`, Say: "has these items in $1: $2", About: []string{"key $1"}},
-		{Match: `^Recovered\[`, Say: "starts, with what is on its disk"},
+		{Match: `^Kept\[Register\]\{Key:(\S+) Value:(\S+) at (\S+) Client`, Say: "stores $2 in $1 with timestamp $3", About: []string{"what $2", "key $1"}},
+		{Match: `^Kept\[Siblings\]\{Key:(\S+) Value:(\S+)@\S+ of`, Say: "stores $2 in $1", About: []string{"what $2", "key $1"}},
+		{Match: `^Kept\[Siblings\]\{Key:(\S+) Value:(\S+)@\S+ (\S+)@\S+ of`, Say: "stores siblings $2 and $3 in $1", About: []string{"what $2", "what $3", "key $1"}},
+		{Match: `^Kept\[Siblings\]\{Key:(\S+) Value:(\S+)@\S+ (\S+)@\S+ \S+@.* of`, Say: "stores siblings $2, $3 and others in $1", About: []string{"what $2", "what $3", "key $1"}},
+		{Match: `^Kept\[Cart\]\{Key:(\S+) Value:\{Items:(.*) of .* Points:`, Say: "stores these items in $1: $2", About: []string{"key $1"}},
+		{Match: `^Recovered\[`, Say: "recovers its state from disk"},
 	},
 	Background: []string{`^ship$`, `^proc$`, `^Ship\[`, `^Have\{`},
 }

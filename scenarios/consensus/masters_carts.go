@@ -16,7 +16,7 @@ import (
 
 var crdt = &harness.Scenario{
 	Name: "consensus/crdt",
-	Doc:  "Masters keep carts, whose items and points merge by themselves: an add wins over a remove, and each point counts once.",
+	Doc:  "Multi-master shopping carts as CRDTs: an add wins over a concurrent remove, and each point counts once.",
 	Space: masterSpace("consensus/crdt",
 		nemesis.OpKind{Kind: "add", Weight: 3, Key: true, Arg: anyItem},
 		nemesis.OpKind{Kind: "remove", Weight: 2, Key: true, Arg: anyItem},
@@ -101,7 +101,7 @@ func (g *carts) has(at sim.NodeID, k masters.Kept[masters.Cart]) {
 			g.took[i] = op.Kind
 		}
 		if g.took[i] == "" && !slices.Contains(is, v) {
-			g.wins.Violatef("%v had %s in %s, and nobody took it out", at, v.Text, k.Key)
+			g.wins.Violatef("%v lost %s from %s, although no client removed it", at, v.Text, k.Key)
 			return
 		}
 	}
@@ -126,7 +126,7 @@ func (g *carts) has(at sim.NodeID, k masters.Kept[masters.Cart]) {
 		return
 	}
 	g.wins.Check(added, func() string {
-		return fmt.Sprintf("%v has added %s to %s, so that whoever takes out the one before takes it out, too", at, op.Arg, k.Key)
+		return fmt.Sprintf("%v added %s to %s in such a way that removing the earlier add also removes this one", at, op.Arg, k.Key)
 	})
 }
 
@@ -158,10 +158,10 @@ func judgeCarts(r *harness.Run) {
 			cart = cart.Merge(g.now[place{id, key}])
 		}
 		for _, v := range cart.Items.Versions {
-			g.out.Check(g.took[item{key, v.Dot}] == "", func() string { return fmt.Sprintf("%s is in %s, and was taken out", v.Text, key) })
+			g.out.Check(g.took[item{key, v.Dot}] == "", func() string { return fmt.Sprintf("%s is in %s, although it was removed", v.Text, key) })
 		}
 		g.counts.Check(cart.Points.Sum() == g.points[key], func() string {
-			return fmt.Sprintf("%s has %d points, and clients have added %d", key, cart.Points.Sum(), g.points[key])
+			return fmt.Sprintf("%s has %d points, but clients added %d", key, cart.Points.Sum(), g.points[key])
 		})
 	}
 }

@@ -18,7 +18,7 @@ const seenOrCovered = "an acknowledged write is seen, or covered by a later one"
 
 var lastWriterWins = &harness.Scenario{
 	Name:    "consensus/last-writer-wins",
-	Doc:     "A demonstration: masters whose clocks differ keep what a client has read, and drop what it has made of that.",
+	Doc:     "A demonstration: with skewed clocks, last-writer-wins keeps the value that a client read and drops its update.",
 	Anomaly: fmt.Sprintf("always %q", seenOrCovered),
 	Space: clocksOnly(masterSpace("consensus/last-writer-wins",
 		nemesis.OpKind{Kind: "write", Weight: 1, Key: true, Value: true},
@@ -31,7 +31,7 @@ var lastWriterWins = &harness.Scenario{
 
 var vectorClocks = &harness.Scenario{
 	Name: "consensus/vector-clocks",
-	Doc:  "Masters keep writes that knew nothing of each other side by side, until a client has seen them all, and merges them.",
+	Doc:  "Multi-master replication with vector clocks: concurrent writes remain siblings until a client merges them.",
 	Space: masterSpace("consensus/vector-clocks",
 		nemesis.OpKind{Kind: "merge", Weight: 4, Key: true, Value: true},
 		nemesis.OpKind{Kind: "write", Weight: 1, Key: true, Value: true},
@@ -64,7 +64,7 @@ func textsDiffer(p nemesis.Plan) error {
 			continue
 		}
 		if op.Value == "" || written[op.Value] {
-			return fmt.Errorf("ops[%d].value: %q is empty, or an earlier operation has it", i, op.Value)
+			return fmt.Errorf("ops[%d].value: %q is empty or already used by an earlier operation", i, op.Value)
 		}
 		written[op.Value] = true
 	}
@@ -161,7 +161,7 @@ func (g *registers) look(master place) {
 	now := g.now[master]
 	for _, lost := range g.had[master] {
 		if g.acked[lost] && g.past[g.number[lost]].Bit(g.number[now]) == 1 {
-			g.seen.Violatef("%v has %s in %s, and not %s, whose client had seen that before", master.node, now, master.key, lost)
+			g.seen.Violatef("%v keeps %s in %s instead of %s, whose writer had already seen it", master.node, now, master.key, lost)
 			return
 		}
 	}
@@ -212,13 +212,13 @@ func (g *siblings) has(at sim.NodeID, k masters.Kept[masters.Siblings]) {
 		replaced.Or(replaced, g.past[n])
 	}
 	if again := new(big.Int).And(now, replaced); again.Sign() > 0 {
-		g.gone.Violatef("%v has %s in %s, and also had what came of it", at, g.list(again), k.Key)
+		g.gone.Violatef("%v keeps %s in %s, although it has stored a value that supersedes it", at, g.list(again), k.Key)
 		return
 	}
 	g.gone.HoldFor(len(k.Value.Versions))
 	all := new(big.Int).Or(now, replaced)
 	if lost := new(big.Int).AndNot(g.had[master], all); lost.Sign() > 0 {
-		g.stays.Violatef("%v had %s in %s, and has only %s", at, g.list(lost), k.Key, g.list(now))
+		g.stays.Violatef("%v had %s in %s, but now has only %s", at, g.list(lost), k.Key, g.list(now))
 		return
 	}
 	if g.had[master].Sign() > 0 {
@@ -264,7 +264,7 @@ func (g *siblings) do(c *masterClient[masters.Siblings], op nemesis.Op) {
 	}
 	call.OK(left)
 	g.stays.Check(g.had[master].Bit(g.number[op.Value]) == 1, func() string {
-		return fmt.Sprintf("%v has acknowledged %s in %s, and does not have it", master.node, op.Value, op.Key)
+		return fmt.Sprintf("%v acknowledged %s in %s, but does not have it", master.node, op.Value, op.Key)
 	})
 	if len(found.Versions) > 1 {
 		g.merged.Hold()

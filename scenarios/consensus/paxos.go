@@ -77,11 +77,11 @@ func strikeAtChanges(s *harness.Scenario) {
 // What members say of proposals, in words, and what they say all the time.
 var (
 	paxosSays = []trace.Saying{
-		{Match: `^Accepted\{(\d+)/(\d+) in ballot (\d+)`, Say: "accepts entry $1 of term $2 in ballot $3", About: []string{"entry $1/$2", "index $1"}, Leads: []string{"term $3"}},
-		{Match: `^Prepare\{Ballot:(\d+) From:(\d+)`, Say: "asks for promises in ballot $1, and what was accepted from slot $2 on", About: []string{"term $1"}},
-		{Match: `^Promise\{Ballot:(\d+)`, Say: "promises to take part in ballot $1", About: []string{"term $1"}},
+		{Match: `^Accepted\{(\d+)/(\d+) in ballot (\d+)`, Say: "accepts entry $1 (term $2) in ballot $3", About: []string{"entry $1/$2", "index $1"}, Leads: []string{"term $3"}},
+		{Match: `^Prepare\{Ballot:(\d+) From:(\d+)`, Say: "sends Prepare for ballot $1, from slot $2", About: []string{"term $1"}},
+		{Match: `^Promise\{Ballot:(\d+)`, Say: "sends its promise for ballot $1", About: []string{"term $1"}},
 		{Match: `^Accept\{Ballot:(\d+) .*Entries:(\d+)-(\d+)`, Say: "proposes entries $2 to $3 in ballot $1", About: []string{"index $2", "index $3"}},
-		{Match: `^Refusal\{Ballot:(\d+)`, Say: "refuses, since it prefers ballot $1", About: []string{"term $1"}},
+		{Match: `^Refusal\{Ballot:(\d+)`, Say: "rejects the request in favor of ballot $1", About: []string{"term $1"}},
 	}
 	paxosAlways = []string{`^Accept\{[^E]*\}$`, `^Acceptance\{`}
 )

@@ -29,8 +29,8 @@ func replicas(name, doc string, shipping replica.Config, watch func(r *harness.R
 			Beside: func(o group.Options) sim.Node { return replica.NewMaster(config(o)) },
 		},
 		says: []trace.Saying{
-			{Match: `^Configuration\{Epoch:(\d+) Version:\d+ Primary:(\w+) Copies:(.*)\}$`, Say: "has $2 be primary in term $1, with copies on $3", About: []string{"term $1"}},
-			{Match: `^Ship\{Epoch:(\d+) .*Entries:(\d+)-(\d+)`, Say: "sends entries $2 to $3, in term $1", About: []string{"index $2", "index $3"}},
+			{Match: `^Configuration\{Epoch:(\d+) Version:\d+ Primary:(\w+) Copies:(.*)\}$`, Say: "makes $2 the primary in term $1, with replicas on $3", About: []string{"term $1"}},
+			{Match: `^Ship\{Epoch:(\d+) .*Entries:(\d+)-(\d+)`, Say: "sends entries $2 to $3 in term $1", About: []string{"index $2", "index $3"}},
 		},
 		always: []string{`^beat$`, `^Report\{.* Wants:nil\}$`, `^Configuration\{`, `^Have\{`, `^Ship\{Epoch:\d+ Prev:\d+/\d+ Commit:\d+\}$`},
 	}
@@ -49,7 +49,7 @@ func watchCopies(r *harness.Run) {
 	r.World.Watch(func(s *sim.Step) {
 		if f, ok := s.Payload.(replicated.BecameFollower); ok {
 			if f.Term < epochs[s.Node] && !r.Disk(s.Node).Stats().Damaged() {
-				stands.Violatef("%v is in epoch %d, and was in epoch %d", s.Node, f.Term, epochs[s.Node])
+				stands.Violatef("%v is in epoch %d after having been in epoch %d", s.Node, f.Term, epochs[s.Node])
 				return
 			}
 			if epochs[s.Node] > 0 {
@@ -64,12 +64,12 @@ func watchCopies(r *harness.Run) {
 		if slices.Contains(now.Copies, next.Primary) {
 			had.Hold()
 		} else {
-			had.Violatef("%v becomes primary of epoch %d, and the copies are %v", next.Primary, next.Epoch, now.Copies)
+			had.Violatef("%v becomes primary of epoch %d, but the in-sync replicas are %v", next.Primary, next.Epoch, now.Copies)
 		}
 		if 2*len(next.Copies) > r.Plan.Nodes {
 			enough.Hold()
 		} else {
-			enough.Violatef("the copies are %v, of %d members", next.Copies, r.Plan.Nodes)
+			enough.Violatef("the in-sync replicas are %v, out of %d members", next.Copies, r.Plan.Nodes)
 		}
 		for _, id := range r.Servers() {
 			switch is, was := slices.Contains(next.Copies, id), slices.Contains(now.Copies, id); {
@@ -96,7 +96,7 @@ func watchCopiedEntries(r *harness.Run) {
 				continue
 			}
 			have.Check(m.(replicated.Entries).TermOf(latest.Index) == latest.Term, func() string {
-				return fmt.Sprintf("%v is a copy in epoch %d without entry %d of epoch %d, which is committed",
+				return fmt.Sprintf("%v is an in-sync replica in epoch %d, but lacks committed entry %d of epoch %d",
 					id, now.Epoch, latest.Index, latest.Term)
 			})
 		}
@@ -151,7 +151,7 @@ func watchWrites(r *harness.Run) {
 				return
 			}
 			if f.In < epoch {
-				one.Violatef("%v acknowledges entry %d in epoch %d, and there is a primary of epoch %d", s.Node, f.Index, f.In, epoch)
+				one.Violatef("%v acknowledges entry %d in epoch %d, although epoch %d already has a primary", s.Node, f.Index, f.In, epoch)
 				return
 			}
 			one.Hold()

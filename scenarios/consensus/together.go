@@ -17,7 +17,7 @@ import (
 // together has all protocols side by side that promise the same, each with its own store. A server has a member of each, and a client asks
 // each store for the same operations, so that one fault strikes all of them.
 var together = func() *harness.Scenario {
-	s := group.KV("consensus/together", "The same operations on each protocol at once: clients cannot tell which one it is.", raftMembers)
+	s := group.KV("consensus/together", "The same operations run on every protocol at once: clients cannot tell the protocols apart.", raftMembers)
 	s.Space = s.Space.Without("sync_error", "journal_error", "disk_full", "read_error", "bit_rot", "misdirected_write") // they stop some members, and not others
 	s.Space.Budget.Outside = []string{"crash", "pause", "isolate"}
 	s.Space.Roles = []string{"leader", "next leader"}
@@ -172,7 +172,7 @@ func compareAnswers(r *harness.Run) {
 				apart.Hold()
 			}
 		case op.Outcome != other.Outcome || op.Output != other.Output:
-			same.Violatef("%v of %v ended as %v %v, and %v as %v %v", op.Input, r.Name(op.Client), op.Outcome, op.Output, other.Input, other.Outcome, other.Output)
+			same.Violatef("%v of %v ended as %v %v, but %v as %v %v", op.Input, r.Name(op.Client), op.Outcome, op.Output, other.Input, other.Outcome, other.Output)
 			return
 		default:
 			same.Hold()

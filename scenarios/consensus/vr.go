@@ -18,9 +18,9 @@ import (
 )
 
 var vrSays = []trace.Saying{
-	{Match: `^GotState\{View:(\d+) After:(\d+)`, Say: "gets what it has missed of view $1 behind entry $2"},
-	{Match: `^StartViewChange\{View:(\d+)`, Say: "wants view $1"},
-	{Match: `^DoViewChange\{View:(\d+) Log:\{View:(\d+)`, Say: "gives its log of view $2 to the primary of view $1"},
+	{Match: `^GotState\{View:(\d+) After:(\d+)`, Say: "catches up on view $1 after entry $2 by state transfer"},
+	{Match: `^StartViewChange\{View:(\d+)`, Say: "starts a view change to view $1"},
+	{Match: `^DoViewChange\{View:(\d+) Log:\{View:(\d+)`, Say: "sends its log from view $2 to the primary of view $1"},
 }
 
 var vrAlways = []string{`^view$`, `^Prepare\{State:\{View:\d+ After:\d+ Entries:none `, `^PrepareOK\{`}
@@ -53,9 +53,9 @@ func watchViews(r *harness.Run) {
 	look := func(id sim.NodeID, view uint64) {
 		switch last, log := logOf(r, id); {
 		case view < promised[id]:
-			keeps.Violatef("%v takes part in view %d, and has promised itself to view %d", id, view, promised[id])
+			keeps.Violatef("%v takes part in view %d after committing itself to view %d", id, view, promised[id])
 		case last < begins[log]:
-			whole.Violatef("%v has a log of view %d with %d entries, and the view began with %d", id, log, last, begins[log])
+			whole.Violatef("%v has a log of view %d with %d entries, but the view began with %d", id, log, last, begins[log])
 		default:
 			if promised[id] > 0 {
 				keeps.Hold()
@@ -112,7 +112,7 @@ func countsAnew(r *harness.Run, primary sim.NodeID, anew *checkers.Property) {
 	}
 	for _, id := range r.Servers() {
 		if id != primary && m.Match(id) > 0 {
-			anew.Violatef("%v begins a view, and takes %v to have prepared entry %d in it", primary, id, m.Match(id))
+			anew.Violatef("%v starts a view assuming that %v has already prepared entry %d in it", primary, id, m.Match(id))
 			return
 		}
 	}
@@ -169,7 +169,7 @@ func watchRecoveries(r *harness.Run) {
 			case f.Term > saved[id]:
 				later.Hold()
 			case f.Term == before[id].view && last < before[id].last:
-				whole.Violatef("%v recovers into view %d with entries up to %d, and had them up to %d", id, f.Term, last, before[id].last)
+				whole.Violatef("%v recovers into view %d with entries through %d, but had entries through %d", id, f.Term, last, before[id].last)
 			case f.Term > log:
 				stood.Hold()
 			case f.Term == before[id].view && before[id].last > 0:

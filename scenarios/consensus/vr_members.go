@@ -41,7 +41,7 @@ func watchDisks(r *harness.Run) {
 		switch s.Payload.(type) {
 		case replicated.BecamePreCandidate, replicated.Voted:
 			if !isItself(r, s.Node) {
-				anew.Violatef("%v takes part in a view change, and the group has a member there that had another disk", s.Node)
+				anew.Violatef("%v takes part in a view change, although the configuration lists that node with a different disk", s.Node)
 				return
 			}
 			anew.Hold()
@@ -120,7 +120,7 @@ func watchEpochs(r *harness.Run) {
 func (e *epochs) append(id sim.NodeID, entry *replicated.Entry) {
 	epoch := vr.EpochOf(entry.Term)
 	if e.ended[id] == epoch+1 {
-		e.last.Violatef("%v has entry %d of epoch %d behind the last one", id, entry.Index, epoch)
+		e.last.Violatef("%v has entry %d of epoch %d after that epoch's last entry", id, entry.Index, epoch)
 		return
 	}
 	if e.ended[id] > 0 {
@@ -138,7 +138,7 @@ func (e *epochs) regroup(id sim.NodeID, f replicated.Regrouped) {
 		e.groups[epoch] = group
 	}
 	if e.groups[epoch] != group {
-		e.one.Violatef("%v takes the group of epoch %d to be %s, and somebody else took it to be %s", id, epoch, group, e.groups[epoch])
+		e.one.Violatef("%v believes that the configuration of epoch %d is %s, but another replica believed it to be %s", id, epoch, group, e.groups[epoch])
 		return
 	}
 	if epoch > 0 {
@@ -159,12 +159,12 @@ func (e *epochs) enter(id sim.NodeID, epoch uint64) {
 		return // nothing comes before the founders
 	}
 	if e.begins[epoch] == 0 {
-		e.begun.Violatef("%v comes to epoch %d, and nobody has applied the last request before it", id, epoch)
+		e.begun.Violatef("%v enters epoch %d before any replica has applied the previous epoch's last request", id, epoch)
 		return
 	}
 	e.begun.Hold()
 	if end := reseatedAt(e.run, id).Last(); end < e.begins[epoch] {
-		e.whole.Violatef("%v comes to epoch %d with %d entries, and there were %d before it", id, epoch, end, e.begins[epoch])
+		e.whole.Violatef("%v enters epoch %d with %d entries, but %d precede that epoch", id, epoch, end, e.begins[epoch])
 		return
 	}
 	e.whole.Hold()

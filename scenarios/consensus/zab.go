@@ -21,11 +21,11 @@ var zabMembers = group.Protocol{Node: func(o group.Options) sim.Node {
 }}
 
 var zabSays = []trace.Saying{
-	{Match: `^Election\{Summary:\{Current:(\d+) Epoch:\d+ Index:(\d+)`, Say: "asks who would follow it, with a history of epoch $1 up to $2"},
-	{Match: `^CEpoch\{Accepted:(\d+)`, Say: "would follow into any epoch after $1", About: []string{"term $1"}},
-	{Match: `^NewEpoch\{Epoch:(\d+)`, Say: "begins epoch $1, and asks for histories", About: []string{"term $1"}},
-	{Match: `^AckEpoch\{Epoch:(\d+) Summary:\{Current:(\d+)`, Say: "gives its history of epoch $2 to the leader of epoch $1", About: []string{"term $1"}},
-	{Match: `^NewLeader\{Epoch:(\d+) History:(\S+)`, Say: "has others take over the history of epoch $1: $2", About: []string{"term $1"}},
+	{Match: `^Election\{Summary:\{Current:(\d+) Epoch:\d+ Index:(\d+)`, Say: "requests votes with a history from epoch $1 through index $2"},
+	{Match: `^CEpoch\{Accepted:(\d+)`, Say: "offers to follow in any epoch after $1", About: []string{"term $1"}},
+	{Match: `^NewEpoch\{Epoch:(\d+)`, Say: "proposes epoch $1 and requests the followers' histories", About: []string{"term $1"}},
+	{Match: `^AckEpoch\{Epoch:(\d+) Summary:\{Current:(\d+)`, Say: "sends its history from epoch $2 to the leader of epoch $1", About: []string{"term $1"}},
+	{Match: `^NewLeader\{Epoch:(\d+) History:(\S+)`, Say: "synchronizes its followers with the history of epoch $1: $2", About: []string{"term $1"}},
 	{Match: `^Propose\{(\d+)/(\d+)`, Say: "proposes entry $1 in epoch $2", About: []string{"entry $1/$2", "index $1"}},
 }
 
@@ -60,7 +60,7 @@ func watchPrimaries(r *harness.Run) {
 	}
 	look := func(id sim.NodeID) {
 		if at, last := standing(id); last < begins[at.Current] {
-			whole.Violatef("%v has a history of epoch %d up to %d, and the epoch began with %d", id, at.Current, last, begins[at.Current])
+			whole.Violatef("%v has a history of epoch %d through %d, but the epoch began with %d", id, at.Current, last, begins[at.Current])
 		} else if begins[at.Current] > 0 {
 			whole.Hold()
 		}
@@ -71,7 +71,7 @@ func watchPrimaries(r *harness.Run) {
 			return
 		}
 		if at, _ := standing(id); at.Current != at.Accepted {
-			grows.Violatef("%v adds change %d to its history of epoch %d, and has accepted epoch %d", id, f.Index, at.Current, at.Accepted)
+			grows.Violatef("%v adds change %d to its history of epoch %d after accepting epoch %d", id, f.Index, at.Current, at.Accepted)
 			return
 		}
 		grows.Hold()
@@ -80,7 +80,7 @@ func watchPrimaries(r *harness.Run) {
 			learned.Hold()
 		case m.leads == 0:
 		case m.applied < begins[m.leads]:
-			order.Violatef("%v broadcasts change %d in epoch %d, which began with %d, and has delivered %d", id, f.Index, m.leads, begins[m.leads], m.applied)
+			order.Violatef("%v broadcasts change %d in epoch %d, which began with %d, having delivered only %d", id, f.Index, m.leads, begins[m.leads], m.applied)
 		default:
 			order.Hold()
 		}

@@ -19,7 +19,7 @@ import (
 func Scenarios() []*harness.Scenario { return []*harness.Scenario{services, byName, byForce, onEvents} }
 
 var services = scenario("controller/services",
-	"Services of pets and cattle are deployed, scaled, updated, rolled back and destroyed, by controllers whose views are old at times.",
+	"Controllers with stale caches deploy, scale, update, roll back and delete stateful and stateless services.",
 	controller.Standard, true)
 
 // The cluster is a third of API servers, two managers, and machines.
@@ -64,7 +64,7 @@ func scenario(name, doc string, controllers func() []controller.Controller, stan
 
 func fits(p nemesis.Plan) error {
 	if p.Nodes < fewest {
-		return fmt.Errorf("nodes: an API server, %d managers and a machine are %d; not %d", managers, fewest, p.Nodes)
+		return fmt.Errorf("nodes: an API server, %d managers and a machine need %d nodes, not %d", managers, fewest, p.Nodes)
 	}
 	programs := make(map[string]bool)
 	for i, op := range p.Ops {
@@ -72,7 +72,7 @@ func fits(p nemesis.Plan) error {
 			continue
 		}
 		if programs[op.Value] || op.Value == "" {
-			return fmt.Errorf("ops[%d].value: %q is no new program; write one such as v17, each once", i, op.Value)
+			return fmt.Errorf("ops[%d].value: %q is empty or already used; name a unique program such as v17", i, op.Value)
 		}
 		programs[op.Value] = true
 	}

@@ -33,16 +33,16 @@ func TestPlansByHand(t *testing.T) {
 		edit func(p *nemesis.Plan)
 		want string
 	}{
-		{func(p *nemesis.Plan) { p.Nodes = 2 }, "nodes: an API server, 2 managers and a machine are 4; not 2"},
+		{func(p *nemesis.Plan) { p.Nodes = 2 }, "nodes: an API server, 2 managers and a machine need 4 nodes, not 2"},
 		{func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "scale", Key: "db", Arg: "many"}} },
 			`ops[0].arg: "many" of scale is not a number from 0 to 100`},
 		{func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "scale", Key: "db", Arg: "101"}} },
 			`ops[0].arg: "101" of scale is not a number from 0 to 100`},
 		{func(p *nemesis.Plan) { p.Ops = []nemesis.Op{{Kind: "deploy", Key: "db"}} },
-			`ops[0].value: "" is no new program; write one such as v17, each once`},
+			`ops[0].value: "" is empty or already used; name a unique program such as v17`},
 		{func(p *nemesis.Plan) {
 			p.Ops = []nemesis.Op{{Kind: "deploy", Key: "db", Value: "v1"}, {Kind: "break", Key: "web", Value: "v1"}}
-		}, `ops[1].value: "v1" is no new program; write one such as v17, each once`},
+		}, `ops[1].value: "v1" is empty or already used; name a unique program such as v17`},
 	} {
 		p := services.Plan(1)
 		require.NoError(t, services.Check(p))

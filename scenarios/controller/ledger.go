@@ -64,7 +64,7 @@ func (l *ledger) record(c controller.Change, stored *controller.Objects) {
 	}
 	l.changes, l.versions[key], l.sizes = append(l.changes, c), append(l.versions[key], c), append(l.sizes, size)
 	if has := stored.Get(key.Kind, key.Name); c.Object.Version != l.version() || !sameObject(has, l.current(key)) {
-		l.answers.Violatef("write %d of the store announces %v as version %d, and the store has %v", l.version(), c.Object, c.Object.Version, has)
+		l.answers.Violatef("write %d of the store announces %v as version %d, but the store has %v", l.version(), c.Object, c.Object.Version, has)
 	}
 }
 
@@ -98,7 +98,7 @@ func (l *ledger) checkResult(r *controller.Request, result *controller.Result) {
 	before, written := l.objectAt(r.Object.Key, l.settled), l.changes[l.settled:]
 	l.settled = l.version()
 	if earlier, copied := l.answered[r.ID]; copied && l.results-earlier <= answersKept {
-		l.answers.Check(len(written) == 0, func() string { return fmt.Sprintf("the store applies a second copy of %v", r) })
+		l.answers.Check(len(written) == 0, func() string { return fmt.Sprintf("the store applies a duplicate of %v", r) })
 		return
 	}
 	if r.Verb != controller.Read {
@@ -111,15 +111,15 @@ func (l *ledger) checkResult(r *controller.Request, result *controller.Result) {
 	}
 	switch now := l.current(r.Object.Key); {
 	case result.Refused != refusal:
-		l.answers.Violatef("the store has %v, and answers %v with %q instead of %q", before, r, result.Refused, refusal)
+		l.answers.Violatef("the store has %v, but answers %v with %q instead of %q", before, r, result.Refused, refusal)
 	case want == nil && len(written) > 0:
 		l.answers.Violatef("the store has %v, and writes %v for %v, which should change nothing", before, written[0].Object, r)
 	case want != nil && (len(written) != 1 || !sameObject(written[0].Object, want)):
-		l.answers.Violatef("the store acknowledges %v, and has %v", r, now)
+		l.answers.Violatef("the store acknowledges %v, but has %v", r, now)
 	case want != nil && written[0].Gone != (want.Deleting && len(want.Holds) == 0):
-		l.answers.Violatef("the store has %v after %v, with the holds %v", now, r, want.Holds)
+		l.answers.Violatef("the store has %v after %v, with the finalizers %v", now, r, want.Holds)
 	case result.Version != l.version() || !sameObject(result.Object, now):
-		l.answers.Violatef("the store answers %v with %v, and has %v as of %d", r, result, now, l.version())
+		l.answers.Violatef("the store answers %v with %v, but has %v as of %d", r, result, now, l.version())
 	case before != nil || want != nil:
 		l.answers.Hold()
 	}
@@ -159,7 +159,7 @@ func outcomeOf(r *controller.Request, before *controller.Object, version control
 // checkView checks that a node's objects are exactly those of a version.
 func (l *ledger) checkView(node sim.NodeID, version controller.Version, objects []*controller.Object) {
 	if version > l.version() || len(objects) != l.sizes[version] {
-		l.views.Violatef("%v shows %d objects as of version %d, and the store never had that", node, len(objects), version)
+		l.views.Violatef("%v shows %d objects as of version %d, a state that the store never had", node, len(objects), version)
 		return
 	}
 	for _, o := range objects {

@@ -89,6 +89,6 @@ func (l *leases) checkHolder(manager sim.NodeID) {
 	}
 	age := l.run.World.Now().Sub(l.granted)
 	l.exclusive.Check(manager == l.holder && age <= lease, func() string {
-		return fmt.Sprintf("%v takes a step, and the lease of %v was granted to %v %v ago", manager, lease, l.holder, age)
+		return fmt.Sprintf("%v acts, although the lease of %v was granted to %v %v ago", manager, lease, l.holder, age)
 	})
 }

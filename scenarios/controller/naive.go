@@ -12,19 +12,19 @@ import (
 
 var (
 	byName = demonstration(Scenario("controller/by-name",
-		"A demonstration: a controller sees an old state, in which a service is destroyed, and deletes the data of the next one of that name.",
+		"A demonstration: a controller with a stale cache sees a deleted service and destroys the data of its successor of the same name.",
 		before(deleteByName)), `always "`+dataStays+`"`,
 		nemesis.FaultKind{Kind: "takeover", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
 	byForce = demonstration(Scenario("controller/by-force",
-		"A demonstration: a controller takes a machine that it does not hear for dead, and starts its pets elsewhere.",
+		"A demonstration: a controller presumes an unreachable machine dead and starts its stateful instances elsewhere.",
 		func() []controller.Controller {
 			return append([]controller.Controller{giveUp}, controller.Standard()...)
 		}), `always "`+neverTwo+`"`,
 		nemesis.FaultKind{Kind: "isolate", Count: nemesis.Range[int]{Min: 4, Max: 8}, Window: nemesis.Range[time.Duration]{Min: 6 * time.Second, Max: 12 * time.Second}})
 
 	onEvents = demonstration(Scenario("controller/on-events",
-		"A demonstration: a controller deletes the volume of a pet when it has seen the pet go. If it crashes in between, the volume stays for ever.",
+		"A demonstration: an edge-triggered controller crashes after a deletion event and leaks the instance's volume.",
 		remembering), `eventually "`+comes+`"`,
 		nemesis.FaultKind{Kind: "crash", Count: nemesis.Range[int]{Min: 10, Max: 20}})
 )

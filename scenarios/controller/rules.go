@@ -46,7 +46,7 @@ func (r *rules) checkStep(now *controller.Sight, step *controller.Step) {
 	case o.Kind == controller.VolumeKind && step.Verb == controller.Create:
 		service := ownerOf(now, o)
 		r.cleanup.Check(service != nil && len(service.Holds) > 0, func() string {
-			return fmt.Sprintf("%v is created, and no hold keeps its service until it is deleted", o.Key)
+			return fmt.Sprintf("%v is created without a finalizer that keeps its service until it is deleted", o.Key)
 		})
 	case o.Kind == controller.VolumeKind && step.Verb == controller.Delete:
 		r.checkDiscard(now, seen)
@@ -72,7 +72,7 @@ func (r *rules) checkRelease(now *controller.Sight, seen, next *controller.Objec
 		return
 	}
 	left := slices.Concat(now.Owned(controller.InstanceKind, seen), now.Owned(controller.VolumeKind, seen))
-	r.cleanup.Check(seen.Deleting && len(left) == 0, func() string { return fmt.Sprintf("%v is released, and still has %v", seen, left) })
+	r.cleanup.Check(seen.Deleting && len(left) == 0, func() string { return fmt.Sprintf("%v is released, but still has %v", seen, left) })
 }
 
 func (r *rules) checkDiscard(now *controller.Sight, seen *controller.Object) {
@@ -81,9 +81,9 @@ func (r *rules) checkDiscard(now *controller.Sight, seen *controller.Object) {
 	case instance != nil && instance.UID == volume.For:
 		r.cleanup.Violatef("%v is deleted before %v is gone", seen, instance)
 	case service != nil && volume.Slot < service.Replicas:
-		r.cleanup.Violatef("%v is deleted, and %v needs it", seen, owner)
+		r.cleanup.Violatef("%v is deleted while %v needs it", seen, owner)
 	case owner == nil && volume.For != 0:
-		r.cleanup.Violatef("%v has been used, and is deleted as an orphan", seen)
+		r.cleanup.Violatef("%v has been used, but is deleted as an orphan", seen)
 	default:
 		r.cleanup.Hold()
 	}
@@ -203,7 +203,7 @@ func (r *rules) checkPlacement(now *controller.Sight, seen, next *controller.Obj
 	machine := next.Body.(controller.Instance).Machine
 	switch {
 	case seen.Body.(controller.Instance).Machine != "" || len(next.Holds) == 0:
-		r.placement.Violatef("%v becomes %v, with the holds %v", seen, next, next.Holds)
+		r.placement.Violatef("%v becomes %v, with the finalizers %v", seen, next, next.Holds)
 	case now.Get(controller.MachineKind, machine) == nil || slices.Contains(now.Silent, machine):
 		r.placement.Violatef("%v is placed on %q, which is not alive", seen, machine)
 	default:
@@ -215,7 +215,7 @@ func (r *rules) checkPlacement(now *controller.Sight, seen, next *controller.Obj
 func (r *rules) checkStart(machine sim.NodeID, f controller.Started, stored *controller.Objects) {
 	o := stored.Get(controller.InstanceKind, f.Instance)
 	if o == nil || o.UID != f.UID || o.Body.(controller.Instance).Machine != machine.String() {
-		r.placement.Violatef("%v starts %s with UID %d, and the store has %v", machine, f.Instance, f.UID, o)
+		r.placement.Violatef("%v starts %s with UID %d, but the store has %v", machine, f.Instance, f.UID, o)
 		return
 	}
 	r.checkVolume(o, stored)
@@ -225,7 +225,7 @@ func (r *rules) checkVolume(instance *controller.Object, objects *controller.Obj
 	volume := objects.Get(controller.VolumeKind, instance.Name)
 	owns := volume != nil && volume.Owner == instance.Owner && volume.Body.(controller.Volume).For == instance.UID
 	r.placement.Check(owns || !instance.Body.(controller.Instance).Pet, func() string {
-		return fmt.Sprintf("%v has UID %d, and its volume is %v", instance, instance.UID, volume)
+		return fmt.Sprintf("%v has UID %d, but its volume is %v", instance, instance.UID, volume)
 	})
 }
 
@@ -257,7 +257,7 @@ func (r *rules) checkSilent(now *controller.Sight, beats *beatCount) {
 			beats.last[o.Name] = lastBeat{o.Version, beats.total}
 		} else if missed := beats.total - last.total; missed > overdue*(len(machines)-1) {
 			r.eviction.Check(slices.Contains(now.Silent, o.Name), func() string {
-				return fmt.Sprintf("%v does not count as silent after %d beats of the other %d machines", o.Key, missed, len(machines)-1)
+				return fmt.Sprintf("%v is not considered unresponsive after %d heartbeats of the other %d machines", o.Key, missed, len(machines)-1)
 			})
 		}
 	}
@@ -267,7 +267,7 @@ func (r *rules) checkSilent(now *controller.Sight, beats *beatCount) {
 func (r *rules) checkEvicted(now *controller.Sight) {
 	for _, o := range now.All(controller.InstanceKind) {
 		if !o.Deleting && slices.Contains(now.Silent, o.Body.(controller.Instance).Machine) {
-			r.eviction.Violatef("%v stays on a silent machine", o)
+			r.eviction.Violatef("%v stays on an unresponsive machine", o)
 		}
 	}
 }

@@ -52,11 +52,11 @@ func (w *watch) missing() string {
 	}
 	switch {
 	case instances < len(objects.All(controller.InstanceKind)):
-		return "there are instances of services that are gone"
+		return "instances of deleted services remain"
 	case volumes < len(objects.All(controller.VolumeKind)):
-		return "there are volumes of services that are gone"
+		return "volumes of deleted services remain"
 	case processes > instances:
-		return "machines run more than there is"
+		return "machines run instances that no longer exist"
 	}
 	return ""
 }
@@ -76,20 +76,20 @@ func (w *watch) lacks(o *controller.Object, instances, volumes []*controller.Obj
 	}
 	switch {
 	case o.Deleting:
-		return "is not gone yet"
+		return "is not deleted yet"
 	case service.Status.Phase != phase && service.Replicas > 0:
-		return fmt.Sprintf("is %s, and should be %s", service.Status.Phase, phase)
+		return fmt.Sprintf("is %s, but should be %s", service.Status.Phase, phase)
 	case len(instances) > most || len(volumes) > most:
-		return fmt.Sprintf("has %d instances and %d volumes, and should have %d", len(instances), len(volumes), service.Replicas)
+		return fmt.Sprintf("has %d instances and %d volumes, but should have %d", len(instances), len(volumes), service.Replicas)
 	case phase == controller.Failed:
 		return ""
 	case len(instances) < service.Replicas || service.Pets && len(volumes) < service.Replicas:
-		return fmt.Sprintf("has %d instances and %d volumes, and should have %d", len(instances), len(volumes), service.Replicas)
+		return fmt.Sprintf("has %d instances and %d volumes, but should have %d", len(instances), len(volumes), service.Replicas)
 	}
 	for _, o := range instances {
 		i := o.Body.(controller.Instance)
 		if o.Deleting || i.Program != wanted || i.State != controller.Ready || !w.runs(i.Machine, o.Name) {
-			return fmt.Sprintf("should run %s, and has %v", wanted.Name, o)
+			return fmt.Sprintf("should run %s, but has %v", wanted.Name, o)
 		}
 	}
 	return ""

@@ -51,10 +51,10 @@ func (u *users) end(r *request, err error) {
 			return // it has destroyed a service that did not exist
 		}
 		u.told.Check(r.applied, func() string {
-			return fmt.Sprintf("%s is told that %q is done, and the store has not had that change", u.run.Name(r.user), r.change)
+			return fmt.Sprintf("%s is told that %q succeeded, but the store never applied that change", u.run.Name(r.user), r.change)
 		})
 	case !errors.Is(err, controller.ErrUnsure):
-		u.told.Violatef("%s is refused %q, which is valid: %v", u.run.Name(r.user), r.change, err)
+		u.told.Violatef("%s has its valid request %q rejected: %v", u.run.Name(r.user), r.change, err)
 	}
 }
 
@@ -76,7 +76,7 @@ func (u *users) checkWrite(c controller.Change, before *controller.Object) {
 		}
 	}
 	if !explained || before != nil && !slices.Equal(before.Holds, c.Object.Holds) {
-		u.told.Violatef("%s changes %v to %v, and has not requested that", u.run.Name(c.By), before, c.Object)
+		u.told.Violatef("%s changes %v to %v without having requested it", u.run.Name(c.By), before, c.Object)
 	}
 }
 

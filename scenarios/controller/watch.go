@@ -147,7 +147,7 @@ func (w *watch) state(machine sim.NodeID, instance string) (controller.State, bo
 func (w *watch) started(on sim.NodeID, f controller.Started) {
 	for _, machine := range w.cluster.machines {
 		if _, runs := w.state(machine, f.Instance); runs && machine != on {
-			w.two.Violatef("%v starts %s, which runs on %v", on, f.Instance, machine)
+			w.two.Violatef("%v starts %s, which is already running on %v", on, f.Instance, machine)
 		}
 	}
 	if w.rules != nil {
@@ -190,7 +190,7 @@ func (w *watch) written(f controller.Written) {
 		if user {
 			w.users.checkWrite(f.Change, before)
 		} else if before == nil || before.Deleting != o.Deleting {
-			w.only.Violatef("%v, and is no user", f)
+			w.only.Violatef("%v, but is not a user", f)
 		}
 	case controller.Lease:
 		w.leases.checkGrant(f.By)
@@ -231,7 +231,7 @@ func (w *watch) service(f controller.Written, now controller.Service, user bool)
 	before, after := h.now, now
 	before.Status, after.Status = controller.Status{}, controller.Status{}
 	if !user {
-		w.only.Check(before == after, func() string { return fmt.Sprintf("%v has %+v become %+v", f.By, before, after) })
+		w.only.Check(before == after, func() string { return fmt.Sprintf("%v changes %+v to %+v", f.By, before, after) })
 	}
 	if h.since == 0 || h.now.Wanted() != now.Wanted() {
 		h.since = o.Version
@@ -257,7 +257,7 @@ func (w *watch) created(o *controller.Object, i controller.Instance) {
 		}
 	}
 	w.few.Check(made <= h.most, func() string {
-		return fmt.Sprintf("%v has made %d instances of %s, of which nobody wanted more than %d", maker.node, made, o.Owner.Name, h.most)
+		return fmt.Sprintf("%v created %d instances of %s, but at most %d were ever desired", maker.node, made, o.Owner.Name, h.most)
 	})
 }
 
@@ -277,17 +277,17 @@ func (w *watch) stopped(o *controller.Object, i controller.Instance) {
 	since := h.wanted[i.Slot]
 	changed := since == 0 || since > o.UID || h.since > o.UID || h.now.Wanted() != i.Program
 	ill := i.Machine != "" && (machine.trouble >= w.made[o.UID] || w.run.World.Now().Sub(machine.last) > irregular)
-	w.well.Check(changed || ill, func() string { return fmt.Sprintf("%v has to end, which is as desired, on a machine that is well", o) })
+	w.well.Check(changed || ill, func() string { return fmt.Sprintf("%v is stopped, although it matches the desired state and its machine is healthy", o) })
 }
 
 // deleted takes in that a volume is gone.
 func (w *watch) deleted(o *controller.Object) {
 	for _, machine := range w.cluster.machines {
 		_, runs := w.state(machine, o.Name)
-		w.unused.Check(!runs, func() string { return fmt.Sprintf("volume %s is gone, which %v uses", o.Name, machine) })
+		w.unused.Check(!runs, func() string { return fmt.Sprintf("volume %s is deleted while %v uses it", o.Name, machine) })
 	}
 	since := w.services[o.Owner.UID].wanted[o.Body.(controller.Volume).Slot]
 	w.stays.Check(since == 0 || since > w.volumes[o.Name], func() string {
-		return fmt.Sprintf("volume %s is gone, which was wanted since version %d, and has last been given to an instance in version %d", o.Name, since, w.volumes[o.Name])
+		return fmt.Sprintf("volume %s is deleted, although it has been desired since version %d and was last bound to an instance in version %d", o.Name, since, w.volumes[o.Name])
 	})
 }

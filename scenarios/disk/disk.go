@@ -34,7 +34,7 @@ const (
 var journalOnWAL = &harness.Scenario{
 	Name:  "disk/wal",
 	Words: words,
-	Doc:   "A journal on a write-ahead log loses nothing silently, whatever its disk does.",
+	Doc:   "A journal on a write-ahead log never loses data silently, under any disk fault.",
 	Space: journalSpace("disk/wal", nemesis.Range[int]{Min: 62, Max: 98}, []nemesis.OpKind{
 		{Kind: "append", Weight: 8, Value: true, Arg: toBorders},
 		{Kind: "post", Weight: 8, Value: true, Arg: toBorders},
@@ -59,36 +59,36 @@ var journalOnWAL = &harness.Scenario{
 // naiveJournals are demonstrations: for each fault of a disk a journal that does what many do, and fails.
 var naiveJournals = []*harness.Scenario{
 	naiveScenario("lose_unsynced", recordsKept, naive{noSync: true}, anySize,
-		"a journal that leaves syncing to the system loses what it has acknowledged"),
+		"a journal that never syncs loses acknowledged records"),
 	naiveScenario("torn_write", recordsTrue, naive{noChecksum: true}, longSize,
-		"a journal without checksums finds records in what a torn write has left"),
+		"a journal without checksums reads the remains of a torn write as records"),
 	naiveScenario("sync_error", recordsKept, naive{noErrors: true}, anySize,
-		"a journal that does not look at errors acknowledges what no sync has written"),
+		"a journal that ignores sync errors acknowledges records that are not durable"),
 	naiveScenario("disk_full", recordsKept, naive{noErrors: true}, aligned,
-		"a journal that does not look at errors acknowledges what was never written"),
+		"a journal that ignores write errors acknowledges records that were never written"),
 	naiveScenario("slow_disk", recordsKept, naive{}, anySize,
-		"a journal that takes a sync for done after a while loses what it has acknowledged"),
+		"a journal that assumes a sync has completed after a fixed delay loses acknowledged records"),
 	naiveScenario("bit_rot", recordsKept, naive{}, anySize,
-		"a journal that takes all damage for a torn write cuts off what is behind it"),
+		"a journal that treats all corruption as a torn write truncates the valid records after it"),
 	naiveScenario("misdirected_write", recordsTrue, naive{}, aligned,
-		"a journal whose checksums do not tell where a record belongs reads others in its place"),
+		"a journal whose checksums omit the record's position accepts a misdirected write"),
 	naiveScenario("read_error", recordsKept, naive{anyEnd: true}, anySize,
-		"a journal that takes any error for the end of its file cuts off what is behind it"),
+		"a journal that treats a read error as the end of its file truncates the records after it"),
 	naiveScenario("wipe", recordsKept, naive{}, anySize,
-		"a journal that takes an empty disk for its first day has forgotten everything"),
+		"a journal that mistakes a wiped disk for its first boot silently loses everything"),
 	naiveScenario("journal_error", recordsKept, naive{}, anySize,
-		"a journal that goes on when its disk takes no more changes hands out what a restart takes away"),
+		"a journal that continues after its file system turns read-only serves records that a restart loses"),
 	onDisk("disk/naive-sync-again", disksim.Config{}, naiveScenario("sync_error", recordsKept, naive{again: true}, anySize,
-		"a journal that tries a failed sync again believes that the second one has written what the first has lost")),
+		"a journal that retries a failed sync wrongly trusts the retry to have written the lost pages")),
 	onDisk("disk/naive-evicted-pages", disksim.Config{Aftermath: disksim.EvictPages},
 		naiveScenario("sync_error", recordsKept, naive{rewrites: true}, anySize,
-			"a journal that writes again what its file shows after a failed sync finds that the page cache has lost it")),
+			"a journal that rewrites its file's contents after a failed sync loses the pages that the cache evicted")),
 	onDisk("disk/naive-reverted-files", disksim.Config{Aftermath: disksim.RevertFiles},
 		naiveScenario("sync_error", recordsKept, naive{rewrites: true}, anySize,
-			"a journal that writes again what its file shows after a failed sync finds that the file is as it was")),
+			"a journal that rewrites its file's contents after a failed sync loses data because the file has reverted")),
 	onDisk("disk/naive-stale-blocks", disksim.Config{Stale: true, Crash: []disksim.Mode{disksim.Pages}},
 		naiveScenario("crash", recordsTrue, naive{compacts: true}, wholePage,
-			"a journal whose checksums do not tell where a record belongs reads what a removed file has left in its blocks")),
+			"a journal whose checksums omit the record's position reads stale blocks of a deleted file")),
 }
 
 // onDisk is a demonstration under another name, on disks that treat files like this.
@@ -160,11 +160,11 @@ func journalForm(input, output any) (any, any) {
 // journalFits refuses clusters, records without contents, and sizes and indexes that are none.
 func journalFits(p nemesis.Plan) error {
 	if p.Nodes > 1 {
-		return fmt.Errorf("nodes: a journal is on one node, not on %d; its scenario has no cluster", p.Nodes)
+		return fmt.Errorf("nodes: a journal runs on one node, not %d", p.Nodes)
 	}
 	for i, op := range p.Ops {
 		if op.Value == "" && slices.Contains([]string{"append", "post", "abort", "rush"}, op.Kind) {
-			return fmt.Errorf("ops[%d].value: missing; it is what the record says", i)
+			return fmt.Errorf("ops[%d].value: missing; it is the content of the record", i)
 		}
 	}
 	return harness.ArgsAre(p, fmt.Sprintf("a number from 0 to %d", longestRecord), func(op nemesis.Op) bool {
@@ -393,9 +393,9 @@ func (c *journalCheck) read(now uint64, f JournalSaw, lo, hi uint64) {
 		index := first + uint64(i)
 		switch w, ok := c.written[rec]; {
 		case !ok:
-			c.isTrue.Violatef("nobody wrote record %d, %s", index, brief(rec))
+			c.isTrue.Violatef("record %d, %s, was never written", index, brief(rec))
 		case w.index != 0 && w.index != index:
-			c.isTrue.Violatef("record %d is %s, which is record %d", index, brief(rec), w.index)
+			c.isTrue.Violatef("record %d is %s, which was written as record %d", index, brief(rec), w.index)
 		case w.aborted != 0 && w.aborted < f.Call:
 			c.isTrue.Violatef("record %d is %s, which was aborted", index, brief(rec))
 		default:
@@ -406,7 +406,7 @@ func (c *journalCheck) read(now uint64, f JournalSaw, lo, hi uint64) {
 		k := &c.records[index]
 		gone := index >= next || index < first && index >= c.trimmed
 		if gone && k.since != 0 && k.since < f.Call {
-			c.kept.Violatef("record %d, %s, is gone: there are those from %d up to %d", index, brief(k.record), first, next)
+			c.kept.Violatef("record %d, %s, is lost: the journal has records %d up to %d", index, brief(k.record), first, next)
 			return
 		}
 	}
@@ -425,7 +425,7 @@ func (c *journalCheck) keep(now, index uint64, rec string) {
 		*k = knownRecord{rec, now}
 		c.written[rec] = written{index: index}
 	case k.record != rec:
-		c.kept.Violatef("record %d, %s, is gone: there is %s", index, brief(k.record), brief(rec))
+		c.kept.Violatef("record %d, %s, is lost: %s is in its place", index, brief(k.record), brief(rec))
 		return
 	}
 	c.kept.Hold()
@@ -450,7 +450,7 @@ func (c *journalCheck) failed(incarnation uint32, f JournalFailed) {
 	case errorMissing:
 		ok = d.Wiped > 0
 	}
-	c.honest.Check(ok, func() string { return "nothing happened to the disk that explains: " + f.Why })
+	c.honest.Check(ok, func() string { return "no injected disk fault explains: " + f.Why })
 }
 
 // judgeJournal asks a journal that has not stopped to work again.

@@ -213,7 +213,7 @@ func (j *journal) do(env sim.Env, from sim.NodeID, req JournalRequest) (*Journal
 	case "scan":
 		return j.read(0, j.log.Next())
 	default:
-		panic("a journal has no operation " + op.Kind)
+		panic("unknown journal operation " + op.Kind)
 	}
 }
 

@@ -53,10 +53,10 @@ func (k *promises) opened(f JournalOpened) {
 		k.wiped, k.durable, k.first = wiped, 0, 0
 	}
 	if f.Last < k.durable {
-		k.kept.Violatef("the journal opens with records up to %d, and had those up to %d on its disk", f.Last, k.durable)
+		k.kept.Violatef("the journal opens with records through %d, but had synced records through %d", f.Last, k.durable)
 	}
 	if f.First < k.first {
-		k.trimmed.Violatef("the journal opens with record %d, and had it on its disk that %d is the first", f.First, k.first)
+		k.trimmed.Violatef("the journal opens with record %d, but had durably trimmed below %d", f.First, k.first)
 	} else if k.first > 1 {
 		k.trimmed.Hold()
 	}

@@ -5,12 +5,12 @@ import "github.com/seedbed-sim/seedbed/trace"
 // words are those of a journal.
 var words = &trace.Words{
 	Says: []trace.Saying{
-		{Match: `^JournalOpened\{First:(\d+) Last:(\d+) TornBytes:(\d+)`, Say: "opens its journal: records $1 to $2, and $3 torn bytes are cut off"},
-		{Match: `^JournalWrote\{Index:(\d+) Record:"?(.*?)"?\}$`, Say: "has record $1, $2, on its disk", About: []string{"index $1"}},
-		{Match: `^JournalWaits\{Index:(\d+) Record:"?(.*?)"?\}$`, Say: "has written record $1, $2, and waits for the disk", About: []string{"index $1"}},
-		{Match: `^JournalSynced\{Index:(\d+)`, Say: "takes its records up to $1 for durable", About: []string{"index $1"}},
-		{Match: `^JournalTrimmed\{First:(\d+)`, Say: "drops what is below record $1", About: []string{"index $1"}},
-		{Match: `^JournalFailed\{Sort:"?([^"]*)"? Why:"?([^"}]*)`, Say: "stops: $2"},
+		{Match: `^JournalOpened\{First:(\d+) Last:(\d+) TornBytes:(\d+)`, Say: "opens its journal with records $1 to $2, discarding $3 torn bytes"},
+		{Match: `^JournalWrote\{Index:(\d+) Record:"?(.*?)"?\}$`, Say: "persists record $1 ($2)", About: []string{"index $1"}},
+		{Match: `^JournalWaits\{Index:(\d+) Record:"?(.*?)"?\}$`, Say: "writes record $1 ($2) and waits for the sync", About: []string{"index $1"}},
+		{Match: `^JournalSynced\{Index:(\d+)`, Say: "considers its records durable through index $1", About: []string{"index $1"}},
+		{Match: `^JournalTrimmed\{First:(\d+)`, Say: "trims its journal below record $1", About: []string{"index $1"}},
+		{Match: `^JournalFailed\{Sort:"?([^"]*)"? Why:"?([^"}]*)`, Say: "halts: $2"},
 	},
 	Logs: []trace.LogOp{
 		{Match: `^JournalOpened\{First:\d+ Last:(\d+)`, Do: "truncate", Index: "$1"},

@@ -63,7 +63,7 @@ func (b *books) charges(id string, amount int) {
 		p.charged++
 	}
 	b.charged.Check(p.charged == 1 && p.givenBack <= 1, func() string {
-		return fmt.Sprintf("%s was charged %d times, and given back %d times", id, p.charged, p.givenBack)
+		return fmt.Sprintf("%s was charged %d times and refunded %d times", id, p.charged, p.givenBack)
 	})
 }
 
@@ -82,7 +82,7 @@ func (b *books) decides(id, status string) {
 		fits = p.charged > 0 && p.givenBack > 0
 	}
 	b.history.Check(fits, func() string {
-		return fmt.Sprintf("%s is %s, and was charged %d times and given back %d times", id, status, p.charged, p.givenBack)
+		return fmt.Sprintf("%s is %s, but was charged %d times and refunded %d times", id, status, p.charged, p.givenBack)
 	})
 }
 
@@ -90,13 +90,13 @@ func (b *books) decides(id, status string) {
 func (b *books) notices(id string) {
 	p := b.payment(id)
 	p.notices++
-	b.notice.Check(p.notices == 1, func() string { return fmt.Sprintf("there are %d notices of %s", p.notices, id) })
+	b.notice.Check(p.notices == 1, func() string { return fmt.Sprintf("%d notifications were sent for %s", p.notices, id) })
 	b.fitNotices(id, p)
 }
 
 // fitNotices checks that there is no notice of a payment that was not made, once it is said what has become of it.
 func (b *books) fitNotices(id string, p *payment) {
 	if p.notices > 0 && p.status != "" && p.status != durable.Held {
-		b.paid.Check(p.status == durable.Paid, func() string { return fmt.Sprintf("there is a notice of %s, which is %s", id, p.status) })
+		b.paid.Check(p.status == durable.Paid, func() string { return fmt.Sprintf("a notification was sent for %s, which is %s", id, p.status) })
 	}
 }

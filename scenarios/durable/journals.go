@@ -109,7 +109,7 @@ func (j *journals) watch(s *sim.Step) {
 			j.long.Hold()
 		}
 	case durable.Mismatched:
-		j.path.Violatef("step %d of %s was %s, and is now %s", f.Index, f.ID, f.Was, f.Want)
+		j.path.Violatef("step %d of %s was %s, but is now %s", f.Index, f.ID, f.Was, f.Want)
 	case durable.Outdated:
 		if v := j.invocations[f.ID]; v != nil && v.paused == f.Epoch {
 			j.zombie.Hold()
@@ -126,12 +126,12 @@ func (j *journals) news(s *sim.Step, f durable.Placed) bool {
 		*told = append(*told, f)
 		return true
 	case at > len(*told):
-		j.same.Violatef("%s tells %v as the next after %d facts", s.Node, f, len(*told))
+		j.same.Violatef("%s emits %v as the next fact after %d facts", s.Node, f, len(*told))
 	default:
 		if s.Incarnation > 1 {
 			j.again.Hold()
 		}
-		j.same.Check((*told)[at-1] == f, func() string { return fmt.Sprintf("%s has %v, and had %v", s.Node, f, (*told)[at-1]) })
+		j.same.Check((*told)[at-1] == f, func() string { return fmt.Sprintf("%s has %v, but had %v", s.Node, f, (*told)[at-1]) })
 	}
 	return false
 }
@@ -171,7 +171,7 @@ func (j *journals) began(f *durable.Began) {
 		return fmt.Sprintf("attempt %d of %s begins after attempt %d", f.Epoch, f.ID, v.epoch)
 	})
 	if uint64(f.Steps) != v.steps {
-		j.once.Violatef("attempt %d of %s begins with %d steps, and its journal had %d", f.Epoch, f.ID, f.Steps, v.steps)
+		j.once.Violatef("attempt %d of %s begins with %d steps, but its journal had %d", f.Epoch, f.ID, f.Steps, v.steps)
 	}
 	v.epoch, v.worker = f.Epoch, sim.Nobody
 	if j.handlers[v.handler].Shared || v.returned {
@@ -180,7 +180,7 @@ func (j *journals) began(f *durable.Began) {
 	object := durable.ObjectOf(f.ID)
 	holder := j.writers[object]
 	j.writer.Check(holder == "" || holder == f.ID, func() string {
-		return fmt.Sprintf("%s begins, while %s has the lock", f.ID, holder)
+		return fmt.Sprintf("%s begins while %s holds the lock", f.ID, holder)
 	})
 	j.writers[object] = f.ID
 }
@@ -188,7 +188,7 @@ func (j *journals) began(f *durable.Began) {
 func (j *journals) journaled(f *durable.Journaled) {
 	v := j.invocations[f.ID]
 	j.latest.Check(f.Epoch == v.epoch, func() string {
-		return fmt.Sprintf("step %d of %s is of attempt %d, and the latest is %d", f.Index, f.ID, f.Epoch, v.epoch)
+		return fmt.Sprintf("step %d of %s belongs to attempt %d, but the latest attempt is %d", f.Index, f.ID, f.Epoch, v.epoch)
 	})
 	j.once.Check(f.Index == v.steps && (!v.returned || f.Kind == durable.Told), func() string {
 		return fmt.Sprintf("step %d of %s comes after %d steps", f.Index, f.ID, v.steps)
@@ -233,10 +233,10 @@ func (j *journals) checkResult(i Invocation, result string) {
 	switch v := j.invocations[durable.InvocationID(i.Object, i.Key)]; {
 	case v == nil && result == "failed: "+durable.BadObject.Error(): // refused by the client itself
 	case v == nil || !v.returned:
-		j.results.Violatef("%s ends with %q, and its handler has not returned", i, result)
+		j.results.Violatef("%s ends with %q, but its handler has not returned", i, result)
 	default:
 		j.results.Check(v.handler == i.Handler && v.input == i.Input && v.result == result, func() string {
-			return fmt.Sprintf("%s ends with %q, and the journal has %s(%s), which returns %q", i, result, v.handler, v.input, v.result)
+			return fmt.Sprintf("%s ends with %q, but the journal has %s(%s), which returns %q", i, result, v.handler, v.input, v.result)
 		})
 	}
 }
@@ -263,7 +263,7 @@ func (j *journals) awaited(f *durable.Journaled) {
 func (j *journals) completed(s *sim.Step, f *durable.Completed) {
 	first, again := j.outcomes[f.Promise]
 	j.promise.Check(!again, func() string {
-		return fmt.Sprintf("%s is completed with %s, and was with %s", f.Promise, f.Outcome, first)
+		return fmt.Sprintf("%s is completed with %s, but was already completed with %s", f.Promise, f.Outcome, first)
 	})
 	j.outcomes[f.Promise] = f.Outcome
 	w, waits := j.suspended[f.Promise]
@@ -277,7 +277,7 @@ func (j *journals) completed(s *sim.Step, f *durable.Completed) {
 		took := s.At.Sub(w.at)
 		gained := time.Duration(took.Microseconds()*j.fast.Microseconds()/1e6+1) * time.Microsecond
 		j.early.Check(took+gained >= w.least, func() string {
-			return fmt.Sprintf("%s was to take %v, and has taken %v", f.Promise, w.least, took)
+			return fmt.Sprintf("%s should have taken %v, but took %v", f.Promise, w.least, took)
 		})
 	}
 }

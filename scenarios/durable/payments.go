@@ -21,15 +21,15 @@ func Scenarios() []*harness.Scenario {
 
 var (
 	onOneLog = oneLog("durable/payments",
-		"Payments by handlers whose steps, state, locks, timers and calls are in one log: each is made once, or not at all.",
+		"Durable execution of payments, with steps, state, locks, timers and calls in one log: each payment happens at most once.",
 		func(*durable.Payments) {})
 
 	// What one log cannot do, and what a handler must not.
 	keyless = demonstration(noticeOnce, oneLog("durable/no-key",
-		"A demonstration: a crash between a side effect and its record repeats the effect, unless that has a key.",
+		"A demonstration: without an idempotency key, a crash between a side effect and its journal entry repeats the effect.",
 		func(s *durable.Payments) { s.Keyless = true }))
 	unrecorded = demonstration(samePath, oneLog("durable/no-step",
-		"A demonstration: a handler that asks others outside of its steps takes another path when it runs again.",
+		"A demonstration: a handler that makes calls outside its journaled steps diverges on replay.",
 		func(s *durable.Payments) { s.Unrecorded = true }))
 )
 
@@ -59,7 +59,7 @@ func amount(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 }
 
 func amounts(p nemesis.Plan) error {
-	return harness.ArgsAre(p, "an amount from 1 on", func(op nemesis.Op) bool {
+	return harness.ArgsAre(p, "an amount of 1 or more", func(op nemesis.Op) bool {
 		n, err := strconv.Atoi(op.Arg)
 		return err == nil && n > 0
 	})
@@ -175,7 +175,7 @@ func (k *payments) mistake(p *sim.Proc, c *durable.Client, o, last Invocation, k
 		return
 	}
 	k.definite.Check(errors.Is(err, want), func() string {
-		return fmt.Sprintf("the error of a mistake is %v, not %v", err, want)
+		return fmt.Sprintf("an invalid request fails with %v instead of %v", err, want)
 	})
 }
 
@@ -185,7 +185,7 @@ func (k *payments) judge() {
 	for _, name := range accounts {
 		has := k.model.Balance(k.furthest(k.run, k.cluster.PartitionOf(name)).State(name, "balance"))
 		if want := k.model.Opening + k.transfers.net[name]; has != want {
-			conserved.Violatef("account %s has %d, and %d by the payments that were made", name, has, want)
+			conserved.Violatef("account %s has %d, but the completed payments give %d", name, has, want)
 		}
 	}
 	conserved.HoldFor(k.transfers.paid)

@@ -76,7 +76,7 @@ func scenario(name, doc string, build func(r *harness.Run), kinds ...nemesis.OpK
 		Facts: []string{"Invoked", "Outdated", "Replayed", "StepRefused"},
 		Fits: func(p nemesis.Plan) error {
 			if p.Nodes < 3 {
-				return fmt.Errorf("nodes: a partition and two workers are 3 nodes, not %d", p.Nodes)
+				return fmt.Errorf("nodes: a partition and two workers need 3 nodes, not %d", p.Nodes)
 			}
 			return nil
 		},
@@ -135,7 +135,7 @@ func (y *system) finish(client func(p *sim.Proc, number int, ops []nemesis.Op), 
 			open := len(y.open(y.run))
 			return 1<<32 - uint64(open), open == 0
 		},
-		Waiting: func() string { return "these have not ended: " + strings.Join(y.open(y.run), ", ") },
+		Waiting: func() string { return "these have not finished: " + strings.Join(y.open(y.run), ", ") },
 	}.After(tail))
 }
 
@@ -158,7 +158,7 @@ func (y *system) do(p *sim.Proc, c *durable.Client, i Invocation) bool {
 	y.journals.checkResult(i, result)
 	id := durable.InvocationID(i.Object, i.Key)
 	if before, known := y.results[id]; known {
-		y.one.Check(before == result, func() string { return fmt.Sprintf("%s is %s, and was %s", id, result, before) })
+		y.one.Check(before == result, func() string { return fmt.Sprintf("%s is %s, but was %s", id, result, before) })
 	}
 	y.results[id] = result
 	return true

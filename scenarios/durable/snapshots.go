@@ -30,7 +30,7 @@ func (y *system) watchSnapshots() {
 			loaded := durable.NewPartition(number, y.journals.handlers, durable.Limits{})
 			loaded.Load(nil, string(live.Save(nil)))
 			path, differs := findDifference(reflect.ValueOf(live), reflect.ValueOf(loaded))
-			complete.Check(!differs, func() string { return fmt.Sprintf("partition %d is saved and loaded, and differs in %s", number, path) })
+			complete.Check(!differs, func() string { return fmt.Sprintf("partition %d differs in %s after being saved and loaded", number, path) })
 		})
 	}
 
@@ -47,7 +47,7 @@ func (y *system) watchSnapshots() {
 		}
 		loaded := codec.LoadResult(string(codec.SaveResult(nil, reply)))
 		path, differs := findDifference(reflect.ValueOf(reply), reflect.ValueOf(loaded))
-		complete.Check(!differs, func() string { return fmt.Sprintf("the reply %v is saved and loaded, and differs in %s", reply, path) })
+		complete.Check(!differs, func() string { return fmt.Sprintf("the reply %v differs in %s after being saved and loaded", reply, path) })
 	})
 }
 

@@ -14,13 +14,13 @@ import (
 // Demonstrations of payments that coordinate many systems. They differ in what they are judged by.
 var (
 	lockLost = manySystems("durable/systems-lock", lockHeld, false,
-		"A demonstration: a handler that is paused loses its lock, and changes the account all the same.")
+		"A demonstration: a paused handler loses its lock but still updates the account.")
 	doubleCharge = manySystems("durable/systems-charge", chargedOnce, false,
-		"A demonstration: a handler that crashes between two systems charges the account again.")
+		"A demonstration: a handler that crashes between writes to two systems charges the account twice.")
 	mixedHistory = manySystems("durable/systems-history", oneHistory, false,
-		"A demonstration: one attempt charges the account, the next one is told that it is fraud, and declines.")
+		"A demonstration: one attempt charges the account, and its retry gets a fraud verdict and declines the payment.")
 	falseNotice = manySystems("durable/systems-notice", paidNotice, true,
-		"A demonstration: the notice was sent first, and then there was no payment.")
+		"A demonstration: the notification is sent first, and the payment never happens.")
 )
 
 func manySystems(name, property string, noticeFirst bool, doc string) *harness.Scenario {
@@ -84,7 +84,7 @@ func watchSystems(r *harness.Run, property string) {
 			owners[f.Account] = f.Owner
 		case durable.Charged:
 			b.lock.Check(owners[f.Account] == f.Owner, func() string {
-				return fmt.Sprintf("%s changes %s, and %s has the lock", f.Owner, f.Account, owners[f.Account])
+				return fmt.Sprintf("%s changes %s while %s holds the lock", f.Owner, f.Account, owners[f.Account])
 			})
 			b.charges(f.Payment, f.Amount)
 		case durable.Decided:

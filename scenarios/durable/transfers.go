@@ -83,7 +83,7 @@ func (t *transfers) checkResult(id string, o durable.Order, p *transfer, result 
 		fits = agreed && moved && t.of.books.payment(id).notices > 0
 	}
 	t.ordered.Check(fits && p.status == result && result != durable.Held, func() string {
-		return fmt.Sprintf("%s, with the order %q, returns %q after %d notices; its journal comes to %+v",
+		return fmt.Sprintf("%s, with the order %q, returns %q after %d notifications, but its journal gives %+v",
 			id, o, result, t.of.books.payment(id).notices, *p)
 	})
 }

@@ -30,44 +30,44 @@ const (
 )
 
 var (
-	withSiblings = scenario("dynamo/siblings", "A quorum store takes writes while owners are gone. Writes that meet are kept side by side until a client merges them.",
+	withSiblings = scenario("dynamo/siblings", "A quorum store accepts writes while owners are down. Concurrent writes remain siblings until a client merges them.",
 		setup{sloppy: true})
 
-	strict = scenario("dynamo/strict", "Reads and writes wait for quorums that meet: a client never reads less than it has written or read before.",
+	strict = scenario("dynamo/strict", "Read and write quorums overlap, so clients get read-your-writes and monotonic reads.",
 		setup{sessions: []string{ownReads, again}})
 
-	changing = scenario("dynamo/ring", "Nodes join the ring and leave it while clients write, and keys move with them.", setup{sloppy: true, turns: true})
+	changing = scenario("dynamo/ring", "Nodes join and leave the ring while clients write, and keys migrate to their new owners.", setup{sloppy: true, turns: true})
 
 	lastWriter = demonstration(scenario("dynamo/last-writer-wins",
-		"A demonstration: of two writes that meet the store keeps one, by clocks that differ. The other was acknowledged.",
+		"A demonstration: last-writer-wins with skewed clocks discards one of two concurrent, acknowledged writes.",
 		setup{versions: dynamo.LastWriter, merges: true}), stays,
 		nemesis.FaultKind{Kind: "clock_jump", Count: nemesis.Range[int]{Min: 1, Max: 3}})
 
 	sloppy = demonstration(scenario("dynamo/sloppy",
-		"A demonstration: other nodes stand in for owners that are cut off, and a client does not find what it has written.",
+		"A demonstration: sloppy quorums violate read-your-writes while owners are partitioned away.",
 		setup{sloppy: true, sessions: []string{ownReads}}), ownReads,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
 	sloppyReads = demonstration(scenario("dynamo/sloppy-reads",
-		"A demonstration: other nodes stand in for owners that are cut off, and a client does not find what it has read before.",
+		"A demonstration: sloppy quorums violate monotonic reads while owners are partitioned away.",
 		setup{sloppy: true, sessions: []string{again}}), again,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
 	hasty = crowded(demonstration(scenario("dynamo/no-write-back",
-		"A demonstration: a client reads a write that only one owner has, and the next read does not meet that one.",
+		"A demonstration: without write-back, one read sees a write that only one owner has, and the next read misses it.",
 		setup{sessions: []string{ownReads, again}, hasty: true}), again,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 8, Max: 16}}))
 
 	explosion = demonstration(scenario("dynamo/explosion",
-		"A demonstration: one vector clock for all that a key has cannot tell what a write replaces, and siblings pile up.",
+		"A demonstration: a single vector clock per key cannot tell which values a write supersedes, so siblings pile up.",
 		setup{versions: dynamo.Vectors}), apart)
 
 	resurrection = demonstration(scenario("dynamo/resurrection",
-		"A demonstration: tombstones are collected while an owner is gone, and when it is back, so is what was deleted.",
+		"A demonstration: tombstones are collected while an owner is down, and its return resurrects deleted values.",
 		setup{versions: dynamo.LastWriter, grace: time.Second}), buried, goneForLong)
 
 	resurrectedSibling = demonstration(scenario("dynamo/resurrected-sibling",
-		"A demonstration: who collects a tombstone forgets the key's vector clock, too, and an owner that was gone brings back what was deleted.",
+		"A demonstration: collecting a tombstone also drops the key's vector clock, so a returning owner resurrects a deleted sibling.",
 		setup{grace: time.Second}), buried, goneForLong)
 
 	goneForLong = nemesis.FaultKind{

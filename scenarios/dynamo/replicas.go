@@ -71,7 +71,7 @@ func (r *replicas) checkKept(at place, o dynamo.Object) {
 	if before := r.holds[at]; before != nil {
 		lost := without(before, all)
 		r.keeps.Check(lost.Sign() == 0, func() string {
-			return fmt.Sprintf("%v has %v in %s, and has lost %s", at.node, o, at.key, r.list(lost))
+			return fmt.Sprintf("%v has %v in %s, but has lost %s", at.node, o, at.key, r.list(lost))
 		})
 	}
 	r.holds[at] = all
@@ -81,7 +81,7 @@ func (r *replicas) checkDropped(at place) {
 	for _, owner := range r.node(at.node).Ring().OwnersOf(at.key) {
 		lost := without(r.holds[at], r.had[place{owner, at.key}])
 		r.keeps.Check(owner != at.node && lost.Sign() == 0, func() string {
-			return fmt.Sprintf("%v forgets %s; the owner %v is the node itself, or lacks %s", at.node, at.key, owner, r.list(lost))
+			return fmt.Sprintf("%v drops %s, but the owner %v is the node itself or lacks %s", at.node, at.key, owner, r.list(lost))
 		})
 	}
 	delete(r.holds, at)
@@ -105,7 +105,7 @@ func (r *replicas) checkRecovered(id sim.NodeID, entries []dynamo.Entry) {
 func (r *replicas) checkRing(id sim.NodeID, ring *dynamo.Ring) {
 	if before := r.rings[id]; before != nil {
 		r.turned.Check(ring.Turns.Merge(before).Compare(ring.Turns) == clock.Equal, func() string {
-			return fmt.Sprintf("%v has the ring %v after the changes %v, and had the changes %v", id, ring, ring.Turns, before)
+			return fmt.Sprintf("%v has the ring %v after the changes %v, but previously had the changes %v", id, ring, ring.Turns, before)
 		})
 	}
 	r.rings[id] = ring.Turns
@@ -125,7 +125,7 @@ func (r *replicas) onSend(p *sim.Packet) {
 		case *dynamo.Turn:
 			if ring := r.node(p.From).Ring(); m.Err == "" {
 				r.turned.Check(ring.Has(asked.Node) == asked.In, func() string {
-					return fmt.Sprintf("%v acknowledges %+v, and has the ring %v", p.From, *asked, ring)
+					return fmt.Sprintf("%v acknowledges %+v, but has the ring %v", p.From, *asked, ring)
 				})
 			}
 		}

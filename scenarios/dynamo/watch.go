@@ -144,7 +144,7 @@ func (w *watcher) kept(at sim.NodeID, e dynamo.Entry) {
 	if w.apart != nil && len(e.Object.Versions) > 1 {
 		replaced := w.replaced(e.Key, e.Object)
 		w.apart.Check(replaced == "", func() string {
-			return fmt.Sprintf("%v has %v in %s, and one of these had seen %s", at, e.Object, e.Key, replaced)
+			return fmt.Sprintf("%v has %v in %s, although one of them supersedes %s", at, e.Object, e.Key, replaced)
 		})
 	}
 	node := place{at, e.Key}
@@ -167,7 +167,7 @@ func (w *watcher) reads(c *client, key string, all *big.Int) {
 	if w.own != nil {
 		for _, r := range s.written {
 			w.own.Check(w.has(all, r), func() string {
-				return fmt.Sprintf("%v reads %s without its own %s: there is %s", w.run.Name(c.ID()), key, nameOf(w.text[r]), w.list(all))
+				return fmt.Sprintf("%v reads %s without its own write %s; the read returned %s", w.run.Name(c.ID()), key, nameOf(w.text[r]), w.list(all))
 			})
 		}
 	}
@@ -199,7 +199,7 @@ func (w *watcher) acknowledged(key string, r request, seen *big.Int) {
 		return
 	}
 	w.quorum.Check(disks >= w.config.W, func() string {
-		return fmt.Sprintf("%s in %s is acknowledged, and on %d disks rather than %d", nameOf(w.text[r]), key, disks, w.config.W)
+		return fmt.Sprintf("%s in %s is acknowledged, but is on %d disks instead of %d", nameOf(w.text[r]), key, disks, w.config.W)
 	})
 }
 
@@ -228,9 +228,9 @@ func (w *watcher) differing() (list []string) {
 	ring := w.node(1).Ring()
 	for _, id := range w.run.Servers() {
 		if n := w.node(id); !n.Ring().Same(ring) {
-			list = append(list, fmt.Sprintf("%v knows the ring %v, and not %v", id, n.Ring(), ring))
+			list = append(list, fmt.Sprintf("%v has the ring %v instead of %v", id, n.Ring(), ring))
 		} else if n.Foreign() > 0 {
-			list = append(list, fmt.Sprintf("%v has %d keys of others", id, n.Foreign()))
+			list = append(list, fmt.Sprintf("%v holds %d keys that it does not own", id, n.Foreign()))
 		}
 	}
 	for _, key := range w.keys {
@@ -258,7 +258,7 @@ func (w *watcher) judge() {
 		}
 		if w.stays != nil {
 			w.stays.Check(w.has(left, a.request), func() string {
-				return fmt.Sprintf("%s of %v was acknowledged, and %s has %v", nameOf(w.text[a.request]), w.run.Name(a.client), a.key, o)
+				return fmt.Sprintf("%s of %v was acknowledged, but %s has %v", nameOf(w.text[a.request]), w.run.Name(a.client), a.key, o)
 			})
 			continue
 		}

@@ -121,7 +121,7 @@ func (s *entropySite) hear(to sim.NodeID, msg sim.Message) {
 func (s *entropySite) hasWhatItTells(to sim.NodeID, entries []gossip.EntropyEntry) {
 	for _, e := range entries {
 		if has, dormant, ok := s.Look(e.Key); !ok || dormant || has.Stamp != e.Stamp || has.Woken != e.Woken {
-			s.group.tells.Violatef("%v tells %v of %v, but has %v, dormant: %t", s.id, to, e, has, dormant)
+			s.group.tells.Violatef("%v sends %v the entry %v, but has %v, dormant: %t", s.id, to, e, has, dormant)
 			return
 		}
 	}
@@ -155,7 +155,7 @@ func (s *entropySite) hasWhatItTold() {
 		s.booted = false
 		seen := s.group.sites[s.id].seen.Hybrid
 		s.group.overrules.Check(!s.Latest().Before(seen), func() string {
-			return fmt.Sprintf("%v has booted and goes on from %v, but had seen %v", s.id, s.Latest(), seen)
+			return fmt.Sprintf("%v restarted with its clock at %v, but had seen %v", s.id, s.Latest(), seen)
 		})
 	}
 	for _, key := range s.group.keys {
@@ -166,7 +166,7 @@ func (s *entropySite) hasWhatItTold() {
 		}
 		told, toldSince, known := s.group.spread.Has(s.id, key)
 		if ok != known || e.Stamp != told || since != toldSince {
-			s.group.told.Violatef("%v has %v of %s, and not %v, as it told", s.id, stampText(e.Stamp, since, ok), key, stampText(told, toldSince, known))
+			s.group.told.Violatef("%v has %v for %s instead of %v, which it reported", s.id, stampText(e.Stamp, since, ok), key, stampText(told, toldSince, known))
 			return
 		}
 		if ok {
@@ -205,7 +205,7 @@ func (s *entropySite) hasUpdated(asked gossip.EntropyEntry, seen gossip.EntropyS
 		if ok {
 			has = e.String()
 		}
-		return fmt.Sprintf("%v was asked to %s, and has %s of it; it had seen %v before", s.id, what, has, seen)
+		return fmt.Sprintf("%v was asked to %s, but stores %s for it; it had seen %v before", s.id, what, has, seen)
 	})
 }
 
@@ -233,7 +233,7 @@ func (g *entropyGroup) store(id sim.NodeID, stamp gossip.EntropyStamp) {
 	}
 	site.own = stamp
 	site.updates--
-	g.once.Check(site.updates >= 0, func() string { return fmt.Sprintf("%v makes an update (%v) that nobody asks for now", id, stamp) })
+	g.once.Check(site.updates >= 0, func() string { return fmt.Sprintf("%v makes an update (%v) that no client is requesting", id, stamp) })
 }
 
 // asleep are the keys whose certificates are dormant, a bit each.
@@ -260,10 +260,10 @@ func (s *entropySite) hasAged(before, after clock.Time, slept uint64) {
 		since := activeSince(e)
 		switch {
 		case !dormant && before.Sub(since) >= s.group.c.Retain:
-			s.group.sleeps.Violatef("%v still tells after %v that %s was deleted (%v), not for %v", s.id, before.Sub(since), key, e.Stamp, s.group.c.Retain)
+			s.group.sleeps.Violatef("%v still propagates after %v that %s was deleted (%v), but should stop after %v", s.id, before.Sub(since), key, e.Stamp, s.group.c.Retain)
 			return
 		case dormant && slept&(1<<(i%64)) == 0 && after.Sub(since) < s.group.c.Retain:
-			s.group.sleeps.Violatef("%v tells no more after %v that %s was deleted (%v), but is to for %v", s.id, after.Sub(since), key, e.Stamp, s.group.c.Retain)
+			s.group.sleeps.Violatef("%v stops propagating after %v that %s was deleted (%v), but should continue for %v", s.id, after.Sub(since), key, e.Stamp, s.group.c.Retain)
 			return
 		}
 		s.group.sleeps.Hold()
@@ -298,6 +298,6 @@ func (s *entropySite) addsUp() {
 		return // nothing to compare with, or both are empty
 	}
 	g.summed.Check((!known || other == sums) && (!met || same == database), func() string {
-		return fmt.Sprintf("%v has the sums %x of %v; other sums were those of the same, or they were those of something else", s.id, sums, s.Inspect())
+		return fmt.Sprintf("%v has the checksums %x for %v; either the same contents had other checksums, or other contents had these", s.id, sums, s.Inspect())
 	})
 }

@@ -52,13 +52,13 @@ func (e *ear[W]) compare(p *checkers.Property, due ...word[W]) {
 	for _, w := range due {
 		i := slices.Index(e.said, w)
 		if i < 0 {
-			p.Violatef("%v is to tell %v %+v, and tells %+v", e.ID(), w.to, w.says, e.said)
+			p.Violatef("%v should send %v %+v, but sends %+v", e.ID(), w.to, w.says, e.said)
 			return
 		}
 		e.said = slices.Delete(e.said, i, i+1)
 	}
 	if len(e.said) > 0 {
-		p.Violatef("%v tells %v %+v, which is not so, or was told before", e.ID(), e.said[0].to, e.said[0].says)
+		p.Violatef("%v sends %v %+v, which is wrong or a duplicate", e.ID(), e.said[0].to, e.said[0].says)
 		return
 	}
 	if len(due) > 0 {

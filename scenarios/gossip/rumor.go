@@ -16,7 +16,7 @@ import (
 var onRumor = &harness.Scenario{
 	Name:  "gossip/rumor",
 	Words: words,
-	Doc:   "Rumors of clients come to all sites, by any variant of rumor mongering with backups, and die out.",
+	Doc:   "Every variant of rumor mongering, backed by anti-entropy, spreads each rumor to all sites and then goes quiet.",
 	Space: rumorSpace(),
 	Tail:  5 * time.Second,
 	Facts: []string{"RumorPassed"},
@@ -25,10 +25,10 @@ var onRumor = &harness.Scenario{
 		for i, op := range p.Ops {
 			id, err := rumorID(op)
 			if err != nil {
-				return fmt.Errorf("ops[%d].value: %q is no rumor; write one such as v17, each once", i, op.Value)
+				return fmt.Errorf("ops[%d].value: %q is not a valid rumor; use a unique value such as v17", i, op.Value)
 			}
 			if j, ok := first[id]; ok {
-				return fmt.Errorf("ops[%d].value: %s is the rumor of ops[%d] already; write another", i, op.Value, j)
+				return fmt.Errorf("ops[%d].value: rumor %s is already used by ops[%d]; choose another", i, op.Value, j)
 			}
 			first[id] = i
 		}
@@ -208,7 +208,7 @@ func watchRumor(r *harness.Run, c *gossip.RumorConfig, known *interests) {
 				r.SetRole("teller", s.Node)
 			}
 			if want := asked[f.Update.ID]; want == nil || want.Text != f.Update.Text {
-				invented.Violatef("%v learns rumor %d, %q, which nobody has told", s.Node, f.Update.ID, f.Update.Text)
+				invented.Violatef("%v learns rumor %d, %q, which no client started", s.Node, f.Update.ID, f.Update.Text)
 				return
 			}
 			invented.Hold()
@@ -250,7 +250,7 @@ func watchRumor(r *harness.Run, c *gossip.RumorConfig, known *interests) {
 		case gossip.RumorCold:
 			i := known.of(me, f.ID)
 			if i == nil || !i.hot {
-				cold.Violatef("%v loses interest in rumor %d, in which it had none", s.Node, f.ID)
+				cold.Violatef("%v loses interest in rumor %d, which it was not spreading", s.Node, f.ID)
 				return
 			}
 			i.hot = false
@@ -260,7 +260,7 @@ func watchRumor(r *harness.Run, c *gossip.RumorConfig, known *interests) {
 				alone()
 			}
 			vain.Check(int(i.vain) >= enough, func() string {
-				return fmt.Sprintf("%v loses interest in rumor %d after %d contacts in vain in a row, rather than %d", s.Node, f.ID, i.vain, enough)
+				return fmt.Sprintf("%v loses interest in rumor %d after %d consecutive unnecessary contacts instead of %d", s.Node, f.ID, i.vain, enough)
 			})
 		case gossip.RumorHunted:
 			r.SetRole("hunter", f.By)
@@ -269,7 +269,7 @@ func watchRumor(r *harness.Run, c *gossip.RumorConfig, known *interests) {
 				last()
 			}
 			limit.Check(f.Refused <= c.Hunt, func() string {
-				return fmt.Sprintf("%v took a contact of %v that %d others had refused; it may try %d more", s.Node, f.By, f.Refused, c.Hunt)
+				return fmt.Sprintf("%v accepted a contact from %v that %d others had refused; it may try %d more", s.Node, f.By, f.Refused, c.Hunt)
 			})
 		case gossip.RumorTurnedAway:
 			refused.Hold()
@@ -308,7 +308,7 @@ func (g rumorGroup) unknown() string {
 	if len(g.rumors()) > 0 {
 		return ""
 	}
-	return fmt.Sprintf("of %d rumors no site knows any", len(g.run.Plan.Ops))
+	return fmt.Sprintf("no site knows any of the %d rumors", len(g.run.Plan.Ops))
 }
 
 // told are the plan's rumors, and those of tellMore.
@@ -396,6 +396,6 @@ func (g rumorGroup) warm() string {
 		if s.Hot() == 0 {
 			return ""
 		}
-		return fmt.Sprintf("still tells %d of %d rumors", s.Hot(), s.Known())
+		return fmt.Sprintf("still spreads %d of %d rumors", s.Hot(), s.Known())
 	})
 }

@@ -46,7 +46,7 @@ func (s *rumorSite) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 
 func (s *rumorSite) knowsOf(u *gossip.Update) {
 	if !s.Knows(u.ID) {
-		s.checks.knows.Violatef("%v was told rumor %d, and does not know it", s.id, u.ID)
+		s.checks.knows.Violatef("%v was sent rumor %d, but does not know it", s.id, u.ID)
 		return
 	}
 	s.checks.knows.Hold()
@@ -71,7 +71,7 @@ func (s *rumorSite) stops() {
 			continue
 		}
 		if n.cycles >= s.checks.enough {
-			s.checks.stops.Violatef("%v still tells rumor %d after %d cycles in vain in a row, rather than %d", s.id, n.rumor, n.cycles, s.checks.enough)
+			s.checks.stops.Violatef("%v still spreads rumor %d after %d consecutive unproductive cycles; the limit is %d", s.id, n.rumor, n.cycles, s.checks.enough)
 			return
 		}
 		s.checks.stops.Hold()

@@ -47,21 +47,21 @@ func TestWhatSitesSayOfRumors(t *testing.T) {
 		detail   string
 	}{
 		{"after as many as it takes", counter, []sim.Fact{known, known, cold}, "", ""},
-		{"early", counter, []sim.Fact{known, cold}, vain, "n1 loses interest in rumor 7 after 1 contacts in vain in a row, rather than 2"},
-		{"a useful one in between", counter, []sim.Fact{known, needed, known, cold}, vain, "n1 loses interest in rumor 7 after 1 contacts in vain in a row, rather than 2"},
+		{"early", counter, []sim.Fact{known, cold}, vain, "n1 loses interest in rumor 7 after 1 consecutive unnecessary contacts instead of 2"},
+		{"a useful one in between", counter, []sim.Fact{known, needed, known, cold}, vain, "n1 loses interest in rumor 7 after 1 consecutive unnecessary contacts instead of 2"},
 		{"a useful one before", counter, []sim.Fact{needed, known, known, cold}, "", ""},
-		{"what was passed is not answered", counter, []sim.Fact{passed, passed, cold}, vain, "n1 loses interest in rumor 7 after 0 contacts in vain in a row, rather than 2"},
+		{"what was passed is not answered", counter, []sim.Fact{passed, passed, cold}, vain, "n1 loses interest in rumor 7 after 0 consecutive unnecessary contacts instead of 2"},
 		{"by chance", coin, []sim.Fact{known, cold}, "", ""},
-		{"by chance after a useful one", coin, []sim.Fact{known, needed, cold}, vain, "n1 loses interest in rumor 7 after 0 contacts in vain in a row, rather than 1"},
+		{"by chance after a useful one", coin, []sim.Fact{known, needed, cold}, vain, "n1 loses interest in rumor 7 after 0 consecutive unnecessary contacts instead of 1"},
 		{"blind", blind, []sim.Fact{passed, passed, cold}, "", ""},
-		{"blind and early", blind, []sim.Fact{passed, cold}, vain, "n1 loses interest in rumor 7 after 1 contacts in vain in a row, rather than 2"},
+		{"blind and early", blind, []sim.Fact{passed, cold}, vain, "n1 loses interest in rumor 7 after 1 consecutive unnecessary contacts instead of 2"},
 		{"blind and by chance", blindCoin, []sim.Fact{passed, cold}, "", ""},
-		{"blind and by answers", blindCoin, []sim.Fact{known, cold}, vain, "n1 loses interest in rumor 7 after 0 contacts in vain in a row, rather than 1"},
-		{"twice", counter, []sim.Fact{known, known, cold, cold}, `always "only what is hot goes cold"`, "n1 loses interest in rumor 7, in which it had none"},
+		{"blind and by answers", blindCoin, []sim.Fact{known, cold}, vain, "n1 loses interest in rumor 7 after 0 consecutive unnecessary contacts instead of 1"},
+		{"twice", counter, []sim.Fact{known, known, cold, cold}, `always "only what is hot goes cold"`, "n1 loses interest in rumor 7, which it was not spreading"},
 		{"new twice", counter, []sim.Fact{learned[1]}, `always "a rumor is new once in a life"`, "n1 learns rumor 7 a second time, from n2"},
 		{"hunted", gossip.RumorConfig{K: 2, Hunt: 2}, []sim.Fact{gossip.RumorHunted{By: 2, Refused: 2}}, "", ""},
 		{"hunted for too long", gossip.RumorConfig{K: 2, Hunt: 2}, []sim.Fact{gossip.RumorHunted{By: 2, Refused: 3}},
-			`always "hunting ends at its limit"`, "n1 took a contact of n2 that 3 others had refused; it may try 2 more"},
+			`always "hunting ends at its limit"`, "n1 accepted a contact from n2 that 3 others had refused; it may try 2 more"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := *onRumor
@@ -149,5 +149,5 @@ func TestEachRumorIsToldOnce(t *testing.T) {
 	p := onRumor.Plan(2)
 	require.NoError(t, onRumor.Fits(p))
 	p.Ops[2].Value = p.Ops[0].Value
-	require.EqualError(t, onRumor.Fits(p), "ops[2].value: v1 is the rumor of ops[0] already; write another")
+	require.EqualError(t, onRumor.Fits(p), "ops[2].value: rumor v1 is already used by ops[0]; choose another")
 }

@@ -17,7 +17,7 @@ import (
 var onScuttlebutt = &harness.Scenario{
 	Name:  "gossip/scuttlebutt",
 	Words: words,
-	Doc:   "Scuttlebutt with small messages and flow control: versions go forward without gaps, and sites come to know all.",
+	Doc:   "Scuttlebutt with small messages and flow control: versions advance without gaps, and all sites converge.",
 	Space: scuttlebuttSpace(),
 	Tail:  16 * time.Second,
 	Facts: []string{"ScuttleRate", "ScuttleRefused", "ScuttleStarted"},
@@ -25,7 +25,7 @@ var onScuttlebutt = &harness.Scenario{
 	Fits: func(p nemesis.Plan) error {
 		for i, op := range p.Ops {
 			if !slices.Contains(scuttlebuttKeys, op.Key) {
-				return fmt.Errorf("ops[%d].key: %q is none of %s", i, op.Key, strings.Join(scuttlebuttKeys, ", "))
+				return fmt.Errorf("ops[%d].key: %q is not one of %s", i, op.Key, strings.Join(scuttlebuttKeys, ", "))
 			}
 		}
 		return nil
@@ -236,7 +236,7 @@ func (g *scuttlebutt) watch() {
 // a version above all that the site knows.
 func (g *scuttlebutt) knows(site, owner sim.NodeID, upTo uint64) {
 	g.forward.Check(upTo >= g.max[site][owner], func() string {
-		return fmt.Sprintf("%v knew %v up to version %d, and now up to %d", site, owner, g.max[site][owner], upTo)
+		return fmt.Sprintf("%v knew %v up to version %d, but now only up to %d", site, owner, g.max[site][owner], upTo)
 	})
 	g.max[site][owner] = upTo
 	if g.whole == nil {

@@ -115,7 +115,7 @@ func (s *scuttleSite) hasAnsweredPuts() {
 			}
 			held = append(held, p)
 		case now.Value != s.latest[p.Key]:
-			s.group.sites.answered.Violatef("%v was last asked to set its key %d to %s, and makes that %s", s.id, p.Key, s.latest[p.Key], now.Value)
+			s.group.sites.answered.Violatef("%v was last asked to set its key %d to %s, but sets it to %s", s.id, p.Key, s.latest[p.Key], now.Value)
 			return
 		default:
 			due = append(due, word[sim.Message]{p.client, gossip.ScuttleDone{ID: p.ID, Version: now.Version}})
@@ -123,7 +123,7 @@ func (s *scuttleSite) hasAnsweredPuts() {
 	}
 	s.puts = held
 	if keys != s.Waiting() {
-		s.group.sites.answered.Violatef("%v was asked for updates of %d keys that it has not made, and holds %d back", s.id, keys, s.Waiting())
+		s.group.sites.answered.Violatef("%v has unapplied updates for %d keys, but holds %d back", s.id, keys, s.Waiting())
 		return
 	}
 	s.group.ear.compare(s.group.sites.answered, due...)
@@ -154,7 +154,7 @@ func (s *scuttleSite) begin(env sim.Env) {
 func (s *scuttleSite) hasKept() {
 	for key, version := range s.group.told[s.id] {
 		if has := s.group.has[s.id][s.id][key]; has < version {
-			s.group.sites.keeps.Violatef("%v has booted with version %d of its key %d, and had told %d", s.id, has, key, version)
+			s.group.sites.keeps.Violatef("%v restarted with version %d of its key %d, but had announced %d", s.id, has, key, version)
 			return
 		}
 		if version > 0 {
@@ -168,7 +168,7 @@ func (s *scuttleSite) makes(version uint64) {
 	s.made++
 	s.last.updates++
 	s.group.sites.once.Check(s.made <= s.asked, func() string {
-		return fmt.Sprintf("%v makes version %d, its update %d since it has booted, but was asked for %d", s.id, version, s.made, s.asked)
+		return fmt.Sprintf("%v creates version %d, its update %d since it restarted, but only %d were requested", s.id, version, s.made, s.asked)
 	})
 }
 
@@ -181,6 +181,6 @@ func (s *scuttleSite) isPaced() {
 	}
 	apart, least := s.last.ended-first.began, 1000*time.Second/time.Duration(second.rate)
 	s.group.sites.paced.Check(apart >= least, func() string {
-		return fmt.Sprintf("%v makes three updates in %v, though the rate has one each %v", s.id, apart, least)
+		return fmt.Sprintf("%v makes three updates in %v, although its rate allows one every %v", s.id, apart, least)
 	})
 }

@@ -15,7 +15,7 @@ import (
 var swim = &harness.Scenario{
 	Name:  "gossip/swim",
 	Words: words,
-	Doc:   "Members find out who is up (SWIM, with and without Lifeguard): all in the end, and nobody is given up rashly.",
+	Doc:   "SWIM membership, with and without Lifeguard: views converge, and no member is declared dead prematurely.",
 	Space: swimSpace(),
 	Tail:  5 * time.Second,
 	Facts: []string{"SwimDoubted", "SwimHealth", "SwimNacked", "SwimRescued", "SwimSeconded", "SwimTakenAlive"},
@@ -114,7 +114,7 @@ func buildSwim(r *harness.Run) {
 		},
 		Nothing: func() string {
 			if _, of := w.check.Count(w.upAndSilent()); of == 0 {
-				return "nobody is up who could know"
+				return "no live member is left to detect it"
 			}
 			return ""
 		},

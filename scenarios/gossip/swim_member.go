@@ -155,7 +155,7 @@ func (m *swimMember) hasTaken(updates []gossip.SwimUpdate) {
 			has = gossip.SwimState{Incarnation: m.Incarnation(), Status: gossip.SwimAlive}
 		}
 		if u.Overrides(has) {
-			m.group.members.taken.Violatef("%v was told %v, but takes it for %v in incarnation %d", m.id, u, has.Status, has.Incarnation)
+			m.group.members.taken.Violatef("%v received %v, but considers the member %v in incarnation %d", m.id, u, has.Status, has.Incarnation)
 			return
 		}
 	}
@@ -176,7 +176,7 @@ func (m *swimMember) hasJudged(target sim.NodeID, before gossip.SwimState) {
 	}
 	has := m.State(target)
 	if has != want {
-		m.group.members.judged.Violatef("%v has probed %v, answered: %t, and took it for %v in incarnation %d; now it does for %v in %d",
+		m.group.members.judged.Violatef("%v probed %v (answered: %t) while considering it %v in incarnation %d, and now considers it %v in %d",
 			m.id, target, answered, before.Status, before.Incarnation, has.Status, has.Incarnation)
 		return
 	}
@@ -191,7 +191,7 @@ func (m *swimMember) feels(target sim.NodeID, before int) {
 	}
 	now := m.Health()
 	if now < before && !m.answered || now != max(before-1, 0) && m.answered {
-		m.group.members.health.Violatef("%v has probed %v, answered: %t, and its local health went from %d to %d", m.id, target, m.answered, before, now)
+		m.group.members.health.Violatef("%v probed %v (answered: %t), and its local health went from %d to %d", m.id, target, m.answered, before, now)
 		return
 	}
 	m.group.members.health.Hold()
@@ -200,7 +200,7 @@ func (m *swimMember) feels(target sim.NodeID, before int) {
 // counts tells that the member counts a nack.
 func (m *swimMember) counts(target sim.NodeID) {
 	m.group.members.nacks.Check(m.nacked, func() string {
-		return fmt.Sprintf("%v counts a nack for its probe of %v, but has none of this ping", m.id, target)
+		return fmt.Sprintf("%v counts a nack for its probe of %v, but received none for this ping", m.id, target)
 	})
 }
 
@@ -211,7 +211,7 @@ func (m *swimMember) spreads(id sim.NodeID) {
 		return
 	}
 	m.group.members.spread.Check(m.Spreads(id), func() string {
-		return fmt.Sprintf("%v has found out how it is with %v, and tells nobody", m.id, id)
+		return fmt.Sprintf("%v detected a change in the state of %v, but does not disseminate it", m.id, id)
 	})
 }
 
@@ -229,7 +229,7 @@ func (m *swimMember) goesRound() {
 		return
 	}
 	if since := m.periods - m.probed[id]; since > 2*(nodes-1) {
-		m.group.members.round.Violatef("%v has probed others for %d periods, and not %v, in a group of %d", m.id, since, id, nodes)
+		m.group.members.round.Violatef("%v probed other members for %d periods without probing %v, in a group of %d", m.id, since, id, nodes)
 		return
 	}
 	m.group.members.round.Hold()

@@ -26,21 +26,21 @@ func Scenarios() []*harness.Scenario {
 
 var (
 	fenced = scenario("lease/fenced",
-		"Holders of a lock are paused, and go on when it is another's. The store refuses them, so no update is lost.", setup{fences: true})
+		"Paused lock holders resume after losing the lock. The store fences them off, so no update is lost.", setup{fences: true})
 
 	election = withinLeases(scenario("lease/election",
-		"Leaders answer from memory for as long as their lease lasts. Clocks drift, by less than leases allow for.", setup{fences: true, leases: true}))
+		"Leaders serve reads from memory while their lease lasts. Clock drift stays within the lease's margin.", setup{fences: true, leases: true}))
 
 	unfenced = demonstration(scenario("lease/unfenced",
-		"A demonstration: a store without fencing takes what a paused holder of a lock writes when it wakes up.", setup{}),
+		"A demonstration: a store without fencing tokens accepts a write from a paused former lock holder.", setup{}),
 		`always "no update is lost"`, "pause", "oversleep")
 
 	checked = demonstration(scenario("lease/checked",
-		"A demonstration: holders that look at their lease before they write are paused between the two.", setup{checks: true}),
+		"A demonstration: a lock holder checks its lease, is paused, and writes after the lease has expired.", setup{checks: true}),
 		`always "no update is lost"`, "pause", "oversleep", "stall")
 
 	drifting = demonstration(scenario("lease/drift",
-		"A demonstration: a leader whose clock is slow counts on its lease when there is a new leader.", setup{fences: true, leases: true, drift: 60}),
+		"A demonstration: a leader with a slow clock still relies on its lease after a new leader is elected.", setup{fences: true, leases: true, drift: 60}),
 		`always "a session lasts for as long as its client counts on it"`, "drift", "cut")
 )
 

@@ -27,7 +27,7 @@ func guardedNumber() checkers.Model {
 			case look:
 				return o.Lock
 			}
-			panic("lease: no operation of a lock")
+			panic("lease: not a lock operation")
 		},
 		Init: guarded{},
 		Step: func(state, input, output any) (any, bool) {

@@ -44,7 +44,7 @@ func (q *queues) apply(change sim.Fact) {
 	case lease.Ended:
 		q.checkSettled()
 		if !f.Expired {
-			q.closed.Check(q.closing[f.Session], func() string { return fmt.Sprintf("%v is closed, and nobody asked for that", f.Session) })
+			q.closed.Check(q.closing[f.Session], func() string { return fmt.Sprintf("%v is closed, although its client did not request that", f.Session) })
 		}
 	case lease.Queued:
 		q.checkSettled()
@@ -55,7 +55,7 @@ func (q *queues) apply(change sim.Fact) {
 	case lease.Granted:
 		queue := q.places[f.Lock]
 		q.fair.Check(len(queue) > 0 && queue[0].N == f.Generation && queue[0].Session == f.Session, func() string {
-			return fmt.Sprintf("%v gets %s with generation %d, and the queue is %+v", f.Session, f.Lock, f.Generation, queue)
+			return fmt.Sprintf("%v acquires %s with generation %d, but the queue is %+v", f.Session, f.Lock, f.Generation, queue)
 		})
 		q.history[f.Lock] = append(q.holders(f.Lock), holding{f.Session, f.Generation})
 	case lease.Left:
@@ -71,9 +71,9 @@ func (q *queues) checkSettled() {
 	for _, lock := range slices.Sorted(maps.Keys(q.places)) {
 		queue, holders := q.places[lock], q.holders(lock)
 		if i := slices.IndexFunc(queue, func(p lease.Queued) bool { return q.ended[p.Session] }); i >= 0 {
-			q.tidy.Violatef("%v has ended, and still has its place %d in the queue for %s", queue[i].Session, queue[i].N, lock)
+			q.tidy.Violatef("%v has ended, but still holds place %d in the queue for %s", queue[i].Session, queue[i].N, lock)
 		} else if len(queue) > 0 && holders[len(holders)-1].generation != queue[0].N {
-			q.tidy.Violatef("%v is first in the queue for %s, and has not got it", queue[0].Session, lock)
+			q.tidy.Violatef("%v is first in the queue for %s, but has not been granted it", queue[0].Session, lock)
 		}
 		q.tidy.HoldFor(len(queue))
 	}
@@ -94,7 +94,7 @@ func (q *queues) expectHolder(client sim.NodeID, lock string) func(told holding)
 	return func(told holding) {
 		meanwhile := q.holders(lock)[since:]
 		q.told.Check(slices.Contains(meanwhile, told), func() string {
-			return fmt.Sprintf("%v is told that the holder of %s is %v, and since it asked the holders were %v", client, lock, told, meanwhile)
+			return fmt.Sprintf("%v is told that the holder of %s is %v, but the holders since its request were %v", client, lock, told, meanwhile)
 		})
 	}
 }
@@ -102,7 +102,7 @@ func (q *queues) expectHolder(client sim.NodeID, lock string) func(told holding)
 // checkReleased checks a client's knowledge that it has given up its place.
 func (q *queues) checkReleased(client sim.NodeID, lock string, generation uint64) {
 	q.told.Check(!slices.ContainsFunc(q.places[lock], func(p lease.Queued) bool { return p.N == generation }), func() string {
-		return fmt.Sprintf("%v is told that generation %d of %s is released, and it is still in the queue", client, generation, lock)
+		return fmt.Sprintf("%v is told that generation %d of %s is released, but it is still in the queue", client, generation, lock)
 	})
 }
 

@@ -72,7 +72,7 @@ func watchLocks(r *harness.Run, c setup) *watch {
 func (w *watch) change(member sim.NodeID, n uint64, f sim.Fact) {
 	next := uint64(len(w.changes)) + 1
 	if n > next || n < next && w.changes[n-1] != f {
-		w.agree.Violatef("%v has %+v as change %d, of %d that others have", member, f, n, next-1)
+		w.agree.Violatef("%v has %+v as change %d, which differs from the %d changes on other members", member, f, n, next-1)
 		return
 	}
 	if n < next {
@@ -104,7 +104,7 @@ func (w *watch) end(f lease.Ended) {
 			continue
 		}
 		if now, _ := w.run.World.Idle(id); now < c.Leased() {
-			w.lasts.Violatef("%v ends, and %v counts on it for another %v", f.Session, id, c.Leased()-now)
+			w.lasts.Violatef("%v expires while %v relies on it for another %v", f.Session, id, c.Leased()-now)
 			return
 		}
 		w.lasts.Hold()
@@ -113,12 +113,12 @@ func (w *watch) end(f lease.Ended) {
 
 func (w *watch) grant(f lease.Granted) {
 	if holder := w.holder[f.Lock]; holder != 0 {
-		w.alone.Violatef("%v gets %s with generation %d, while %d holds it", f.Session, f.Lock, f.Generation, holder)
+		w.alone.Violatef("%v acquires %s with generation %d while generation %d holds it", f.Session, f.Lock, f.Generation, holder)
 		return
 	}
 	w.alone.Hold()
 	if f.Generation <= w.latest[f.Lock] {
-		w.grow.Violatef("%v gets %s with generation %d, after %d", f.Session, f.Lock, f.Generation, w.latest[f.Lock])
+		w.grow.Violatef("%v acquires %s with generation %d, after generation %d", f.Session, f.Lock, f.Generation, w.latest[f.Lock])
 		return
 	}
 	w.grow.Hold()
@@ -140,7 +140,7 @@ func (w *watch) leave(f lease.Left) {
 // written checks a number that is counted up by one holder after the other: what it was is what its holder has read.
 func (w *watch) written(f lease.Written) {
 	if f.Value != f.Was+1 {
-		w.kept.Violatef("the holder of generation %d makes %s %d, which is %d by now", f.Generation, f.Key, f.Value, f.Was)
+		w.kept.Violatef("the holder of generation %d sets %s to %d, but its current value is %d", f.Generation, f.Key, f.Value, f.Was)
 		return
 	}
 	w.kept.Hold()
@@ -152,7 +152,7 @@ func (w *watch) refused(f lease.Fenced) {
 		return
 	}
 	if !w.gone[f.Generation] {
-		w.over.Violatef("the store refuses generation %d of %s, which holds the lock or waits for it, since it has seen %d", f.Generation, f.Key, f.Latest)
+		w.over.Violatef("the store rejects generation %d of %s, which holds or awaits the lock, because it has seen %d", f.Generation, f.Key, f.Latest)
 		return
 	}
 	w.over.Hold()

@@ -90,7 +90,7 @@ func (a *approvals) above(account string) {
 	c := a.of.bank.Accounts[account]
 	left := c.Opening + a.balances[account] - a.onHold[account]
 	a.left.Check(left >= c.Limit, func() string {
-		return fmt.Sprintf("%s has %d left, and must not go below %d", account, left, c.Limit)
+		return fmt.Sprintf("%s has %d left, but must not go below %d", account, left, c.Limit)
 	})
 }
 
@@ -107,14 +107,14 @@ func (a *approvals) sign(f olep.PaymentSigned) {
 	if !f.Yes {
 		amount, may := a.of.asked[f.ID].Amount, a.of.bank.Accounts[f.By].Signs
 		a.fair.Check(a.sums[f.By]+amount > may, func() string {
-			return fmt.Sprintf("%s does not sign %s for %d: it has signed for %d, and may for %d", f.By, f.ID, amount, a.sums[f.By], may)
+			return fmt.Sprintf("%s does not sign %s for %d, although it has signed for %d and its limit is %d", f.By, f.ID, amount, a.sums[f.By], may)
 		})
 		return
 	}
 	a.of.run.Contents.Add("payments signed for", 1)
 	a.sums[f.By] += a.of.asked[f.ID].Amount
 	a.within.Check(a.sums[f.By] <= a.of.bank.Accounts[f.By].Signs, func() string {
-		return fmt.Sprintf("%s has signed for %d, and may for %d", f.By, a.sums[f.By], a.of.bank.Accounts[f.By].Signs)
+		return fmt.Sprintf("%s has signed for %d, but its limit is %d", f.By, a.sums[f.By], a.of.bank.Accounts[f.By].Signs)
 	})
 }
 
@@ -124,7 +124,7 @@ func (a *approvals) decide(f olep.PaymentDecided) {
 		c := a.of.bank.Accounts[m.From]
 		left := c.Opening + a.balances[m.From] - a.onHold[m.From] - m.Amount - m.Fee
 		a.fair.Check(left < c.Limit, func() string {
-			return fmt.Sprintf("%v is declined, and would leave %d, where the limit is %d", m, left, c.Limit)
+			return fmt.Sprintf("%v is declined, although it would leave %d and the limit is %d", m, left, c.Limit)
 		})
 	}
 	a.onHold[m.From] -= a.held[f.ID]
@@ -133,7 +133,7 @@ func (a *approvals) decide(f olep.PaymentDecided) {
 		return
 	}
 	for _, by := range m.By {
-		a.all.Check(a.signed[signature{f.ID, by}].yes, func() string { return fmt.Sprintf("%v is approved, and not signed by %s", m, by) })
+		a.all.Check(a.signed[signature{f.ID, by}].yes, func() string { return fmt.Sprintf("%v is approved without the signature of %s", m, by) })
 	}
 }
 
@@ -143,7 +143,7 @@ func (a *approvals) judge() {
 		x := olep.Executor{Bank: a.of.bank}
 		held := x.OnHold(a.of.subscriber(a.of.executors[a.of.bank.Accounts[name].Partition]).Store(), name)
 		if held != 0 {
-			a.nothing.Violatef("%d of %s are put aside", held, name)
+			a.nothing.Violatef("%d of %s are reserved", held, name)
 		}
 	}
 	for _, m := range a.of.asked {
@@ -198,7 +198,7 @@ func (k *payments) goAway(part int, cluster olep.Cluster) {
 			return progress, done
 		},
 		Waiting: func() string {
-			return fmt.Sprintf("partition %d is away, %d of %d clients have an answer, and %d of %d payments have arrived",
+			return fmt.Sprintf("partition %d is unavailable, %d of %d clients have an answer, and %d of %d payments have arrived",
 				part, k.away.answered, r.Plan.Clients, len(k.away.have), len(k.away.payments))
 		},
 	})

@@ -17,7 +17,7 @@ import (
 var onAssets = &harness.Scenario{
 	Name:  "olep/assets",
 	Words: logWords,
-	Doc:   "A newspaper's log: what an asset uses is published before it, and pages show the last version of all they use.",
+	Doc:   "A newspaper's publishing log: an asset's dependencies are published before it, and pages show the latest version of each.",
 	Space: assetSpace(),
 	Tail:  8 * time.Second,
 	Build: buildAssets,
@@ -25,14 +25,14 @@ var onAssets = &harness.Scenario{
 	Views: func(r *harness.Run) []harness.View { n := r.State.(*newspaper); return n.logs.views(n.derived()) },
 	Fits: func(p nemesis.Plan) error {
 		if p.Nodes < 2 {
-			return fmt.Errorf("nodes: a broker and a site are 2 nodes, not %d", p.Nodes)
+			return fmt.Errorf("nodes: a broker and a site need 2 nodes, not %d", p.Nodes)
 		}
 		for i, op := range p.Ops {
 			if op.Kind == "publish" && op.Value == "" {
 				return fmt.Errorf("ops[%d].value: missing; it is the asset's version", i)
 			}
 		}
-		return harness.ArgsAre(p, "a list of what it can use, such as image/1,tag/2", func(op nemesis.Op) bool {
+		return harness.ArgsAre(p, "a list of dependencies, such as image/1,tag/2", func(op nemesis.Op) bool {
 			return op.Kind != "publish" || assetOf(op).Check() == nil
 		})
 	},
@@ -182,7 +182,7 @@ func (n *newspaper) published(e *olep.Entry) {
 	}
 	for _, use := range a.Uses {
 		_, ok := n.assets[use]
-		n.first.Check(ok, func() string { return fmt.Sprintf("record %d is %v, and %s is not there", e.LSN, a, use) })
+		n.first.Check(ok, func() string { return fmt.Sprintf("record %d is %v, but its dependency %s is missing", e.LSN, a, use) })
 	}
 	n.run.Contents.Add("assets published", 1)
 	n.uses(a)
@@ -271,11 +271,11 @@ func (n *newspaper) compare(id sim.NodeID, through olep.LSN) {
 	}
 	for _, article := range slices.Sorted(maps.Keys(want)) {
 		if has[article] != want[article] {
-			n.last.Violatef("%s has %q at record %d, and should have %q", id, has[article], through, want[article])
+			n.last.Violatef("%s has %q at record %d, but should have %q", id, has[article], through, want[article])
 			return
 		}
 	}
-	n.last.Violatef("%s has %d pages at record %d, and should have %d", id, len(has), through, len(want))
+	n.last.Violatef("%s has %d pages at record %d, but should have %d", id, len(has), through, len(want))
 }
 
 // newsroom publishes assets, and looks at pages.
@@ -318,7 +318,7 @@ func (n *newspaper) publish(p *sim.Proc, w *olep.Publisher, a olep.Asset) {
 	case err == nil:
 		op.OK(nil)
 		n.run.Checks.Always("a published asset is in the log").Check(n.isLogged(a), func() string {
-			return fmt.Sprintf("%v is acknowledged, and is not in the log", a)
+			return fmt.Sprintf("%v is acknowledged, but is not in the log", a)
 		})
 	case err == olep.ErrUnsure:
 		op.Info()

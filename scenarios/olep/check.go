@@ -180,7 +180,7 @@ func watchOlep(r *harness.Run, c choice) *logCheck {
 			k.members.works(s.At)
 		case olep.Committed:
 			k.counts.Check(k.parts[f.Partition].committed >= f.Offset, func() string {
-				return fmt.Sprintf("%s was told that %d of partition %d is committed, and %d is",
+				return fmt.Sprintf("%s was told that offset %d of partition %d is committed, but the committed offset is %d",
 					s.Node, f.Offset, f.Partition, k.parts[f.Partition].committed)
 			})
 		case olep.Rebalanced:
@@ -240,7 +240,7 @@ func (k *logCheck) appended(id sim.NodeID, f olep.Appended) (fresh int) {
 			part.latest[name] = e.LSN
 		}
 		if strings.HasPrefix(e.Value, "wrong") {
-			k.definite.Violatef("%s was refused, and is in partition %d", e, f.Partition)
+			k.definite.Violatef("%s was rejected, but is in partition %d", e, f.Partition)
 		}
 	}
 	return fresh
@@ -286,7 +286,7 @@ func (k *logCheck) compacted(f olep.Compacted) (tombstones bool) {
 		later := part.latest[logKey{e.Log, e.Key}] > lsn
 		switch {
 		case e.Key == "" || !later && !e.Tombstone:
-			k.latest.Violatef("partition %d drops %s, the last of its key", f.Partition, e)
+			k.latest.Violatef("partition %d drops %s, the latest record of its key", f.Partition, e)
 			return false
 		case later:
 			k.latest.Hold()
@@ -312,7 +312,7 @@ func (k *logCheck) compacted(f olep.Compacted) (tombstones bool) {
 		}
 		past := e.kept && f.At.Sub(e.since) > k.c.broker.Partition.Tombstones
 		k.leaves.Check(part.latest[logKey{e.Log, e.Key}] == lsn && !past, func() string {
-			return fmt.Sprintf("partition %d was compacted up to %d at %s, and still has %s; a tombstone since %s: %t",
+			return fmt.Sprintf("partition %d was compacted up to %d at %s, but still has %s; a tombstone since %s: %t",
 				f.Partition, f.End, f.At, e, e.since, e.kept)
 		})
 	}
@@ -335,19 +335,19 @@ func (k *logCheck) overdue() string {
 		part := &k.parts[i]
 		end := olep.LSN(len(part.entries))
 		if c.RetainSize > 0 && part.bytes > c.RetainSize {
-			return fmt.Sprintf("partition %d has %d bytes, and must not have more than %d", i, part.bytes, c.RetainSize)
+			return fmt.Sprintf("partition %d has %d bytes, but its limit is %d", i, part.bytes, c.RetainSize)
 		}
 		if since := end + 1 - max(part.clean, part.low); c.Compact > 0 && since >= olep.LSN(c.Compact) {
-			return fmt.Sprintf("%d records of partition %d wait for a compaction", since, i)
+			return fmt.Sprintf("%d records of partition %d are awaiting compaction", since, i)
 		}
 		if age, e := k.oldest(i); c.Retain > 0 && age > c.Retain+lateTrim {
 			return fmt.Sprintf("partition %d still has %s, which is %v old by its clock", i, e, age)
 		} else if c.Retain == shortRetain && age > 0 {
-			return fmt.Sprintf("partition %d has %s, which is to go without a later one", i, e)
+			return fmt.Sprintf("partition %d has %s, which is due for removal without a later record", i, e)
 		}
 		for lsn := part.low; c.Retain > 0 && lsn < end; lsn++ {
 			if e := &part.entries[lsn-1]; !e.dropped && part.entries[end-1].At.Sub(e.At) > c.Retain {
-				return fmt.Sprintf("%s is from %s, and partition %d goes on at %s", e, e.At, i, part.entries[end-1].At)
+				return fmt.Sprintf("%s is from %s, but partition %d resumes at %s", e, e.At, i, part.entries[end-1].At)
 			}
 		}
 	}
@@ -392,7 +392,7 @@ func (k *logCheck) reads(partition int, r olep.Records, do olep.Read) {
 				return // the log family sees to that
 			}
 			if e := &part.entries[lsn-1]; !e.dropped && (only == "" || e.Log == only) {
-				k.gaps.Violatef("a read of partition %d from %d to %d leaves out %s", partition, r.From, r.Next, e)
+				k.gaps.Violatef("a read of partition %d from %d to %d omits %s", partition, r.From, r.Next, e)
 			}
 		}
 	}
@@ -400,7 +400,7 @@ func (k *logCheck) reads(partition int, r olep.Records, do olep.Read) {
 		e := &r.Entries[i]
 		part.log.Read(sim.Nobody, uint64(e.LSN), judgedText(&e.Record))
 		if e.LSN <= olep.LSN(len(part.entries)) && e.Record != part.entries[e.LSN-1].Record {
-			k.asked.Violatef("a read of partition %d gives %s, and the log has %s", partition, e, &part.entries[e.LSN-1].Entry)
+			k.asked.Violatef("a read of partition %d returns %s, but the log has %s", partition, e, &part.entries[e.LSN-1].Entry)
 		}
 		missing(e.LSN)
 		lsn = e.LSN + 1
@@ -411,12 +411,12 @@ func (k *logCheck) reads(partition int, r olep.Records, do olep.Read) {
 
 func (k *logCheck) assign(id sim.NodeID, f olep.Assigned) {
 	if f.Generation >= uint64(len(k.assigned)) || k.assigned[f.Generation] == nil {
-		k.position.Violatef("nobody has told of generation %d", f.Generation)
+		k.position.Violatef("generation %d was never announced", f.Generation)
 		return
 	}
 	at := k.assigned[f.Generation][f.Partition]
 	k.position.Check(slices.Contains(at, f.Offset), func() string {
-		return fmt.Sprintf("%s goes on at %d of partition %d in generation %d, where %d were committed",
+		return fmt.Sprintf("%s resumes at %d of partition %d in generation %d, but the committed offset is %d",
 			id, f.Offset, f.Partition, f.Generation, at)
 	})
 	k.positions[groupReader{id, f.Partition}] = f.Offset
@@ -480,7 +480,7 @@ func (k *logCheck) commits(f olep.OffsetCommitted) {
 	}
 	part.advance()
 	k.behind.Check(part.processed >= f.Offset, func() string {
-		return fmt.Sprintf("%d of partition %d is committed, but those from %d on, of %d, were not processed",
+		return fmt.Sprintf("offset %d of partition %d is committed, but the records from %d on, of %d, were not processed",
 			f.Offset, f.Partition, part.processed, len(part.entries))
 	})
 }
@@ -526,11 +526,11 @@ func (k *logCheck) waiting() string {
 	for i := range k.parts {
 		if n := k.parts[i].missing(); n > 0 {
 			first := k.parts[i].entries[k.parts[i].processed-1]
-			text = append(text, fmt.Sprintf("nobody has processed %d records of partition %d, from %s on", n, i, first))
+			text = append(text, fmt.Sprintf("%d records of partition %d were never processed, starting with %s", n, i, first))
 		}
 	}
 	if len(text) == 0 {
-		return "producers are not done"
+		return "producers have not finished"
 	}
 	return strings.Join(text, "; ")
 }

@@ -30,7 +30,7 @@ func (k *logCheck) append(p *sim.Proc, w *olep.Producer, again bool, op Op) {
 		call.Fail()
 		k.abort(op.Partition, op.Records)
 		if no := err.(olep.Refusal); no.Why != olep.NotOpen {
-			k.definite.Violatef("%s was refused: %s", op, no)
+			k.definite.Violatef("%s was rejected: %s", op, no)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func (k *logCheck) read(p *sim.Proc, w *olep.Producer, op Op, filter bool) {
 		part := &k.parts[op.Partition]
 		right := no.Why == olep.Trimmed && uint64(op.From) < no.Hint && no.Hint <= uint64(part.low) ||
 			no.Why == olep.BeyondEnd && uint64(op.From) > no.Hint && no.Hint <= uint64(len(part.entries)+1)
-		k.definite.Check(right, func() string { return fmt.Sprintf("%s was refused: %s", op, no) })
+		k.definite.Check(right, func() string { return fmt.Sprintf("%s was rejected: %s", op, no) })
 	}
 }
 
@@ -111,7 +111,7 @@ func (k *logCheck) refuse(p *sim.Proc, w *olep.Producer, wrong string, partition
 	default:
 		call.Info()
 		if !errors.Is(err, olep.ErrUnsure) {
-			k.definite.Violatef("%s must be refused, since: %s; but: %v", op, want, err)
+			k.definite.Violatef("%s should be rejected (%s), but the result was: %v", op, want, err)
 		}
 	}
 }

@@ -19,7 +19,7 @@ var (
 	dualWrites = &harness.Scenario{
 		Name:    "olep/dual-writes",
 		Words:   logWords,
-		Doc:     "A demonstration: applications that write to two stores, one after the other, leave them different for ever.",
+		Doc:     "A demonstration: dual writes leave two stores permanently inconsistent.",
 		Anomaly: `always "replicas are in the same state once quiet"`,
 		Space:   dualSpace("olep/dual-writes", "Between", "Stored"),
 		Tail:    10 * time.Second,
@@ -33,7 +33,7 @@ var (
 	twoPhase = &harness.Scenario{
 		Name:    "olep/two-phase",
 		Words:   logWords,
-		Doc:     "A demonstration: two-phase commit keeps two stores alike, and blocks them if its coordinator is gone.",
+		Doc:     "A demonstration: two-phase commit keeps two stores consistent, but blocks them when its coordinator is lost.",
 		Anomaly: `eventually "prepared transactions are decided"`,
 		Space: func() nemesis.Space {
 			s := dualSpace("olep/two-phase", "Promised", "Resolved")
@@ -51,7 +51,7 @@ var (
 	lastResource = &harness.Scenario{
 		Name:    "olep/last-resource",
 		Words:   logWords,
-		Doc:     "A demonstration: two-phase commit with a store that cannot prepare leaves the two different for ever.",
+		Doc:     "A demonstration: two-phase commit with a store that cannot prepare leaves the stores permanently inconsistent.",
 		Anomaly: `always "replicas are in the same state once quiet"`,
 		Space:   dualSpace("olep/last-resource", "Between"),
 		Tail:    10 * time.Second,
@@ -92,7 +92,7 @@ func documentsFit(p nemesis.Plan) error {
 
 func dualFits(p nemesis.Plan) error {
 	if p.Nodes < 3 {
-		return fmt.Errorf("nodes: two stores and an application are 3 nodes, not %d", p.Nodes)
+		return fmt.Errorf("nodes: two stores and an application need 3 nodes, not %d", p.Nodes)
 	}
 	return documentsFit(p)
 }
@@ -166,7 +166,7 @@ func buildDual(r *harness.Run, c olep.ApplicationConfig) {
 	name, wait := "applications have nothing left to write", harness.Progress{
 		Budget:  limitsOf(r.Plan).budget,
 		Await:   func() (progress uint64, ok bool) { return k.count(), done() },
-		Waiting: func() string { return "some are still at it" },
+		Waiting: func() string { return "some operations are still in progress" },
 		Nothing: k.unwritten,
 	}
 	if c.TwoPhase {
@@ -223,7 +223,7 @@ func (k *dual) unwritten() string {
 	if k.count() > 0 || k.prepared > 0 {
 		return ""
 	}
-	return fmt.Sprintf("of %d operations none has come to a store", len(k.run.World.History()))
+	return fmt.Sprintf("none of %d operations has reached a store", len(k.run.World.History()))
 }
 
 // inDoubt lists the transactions that are prepared and not decided, and what is wrong with who is to decide them.

@@ -29,7 +29,7 @@ var (
 	logService = &harness.Scenario{
 		Name:   "olep/log",
 		Words:  logWords,
-		Doc:    "A log service with idempotent producers, consumer groups, retention and compaction, one copy of each partition.",
+		Doc:    "An unreplicated log service with idempotent producers, consumer groups, retention and compaction.",
 		Space:  logSpace(),
 		Tail:   8 * time.Second,
 		Fits:   fits,
@@ -43,7 +43,7 @@ var (
 	logRaft = &harness.Scenario{
 		Name:  "olep/log-raft",
 		Words: raftWords,
-		Doc:   "The log service with each partition replicated by Raft: what it promises outlives a minority of its brokers.",
+		Doc:   "The log service with each partition replicated by Raft: its guarantees survive the loss of a minority of brokers.",
 		Space: logRaftSpace(),
 		Tail:  10 * time.Second,
 		Fits: func(p nemesis.Plan) error {
@@ -179,7 +179,7 @@ func anyWrong(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 
 // fits refuses arguments that are none.
 func fits(p nemesis.Plan) error {
-	return harness.ArgsAre(p, "a number from 1 to 100000, or a way to be refused", func(op nemesis.Op) bool {
+	return harness.ArgsAre(p, "a number from 1 to 100000, or a kind of invalid request", func(op nemesis.Op) bool {
 		switch op.Kind {
 		case "delete":
 			return true

@@ -60,7 +60,7 @@ func (m *machines) news(id sim.NodeID, part int, f machineFact) bool {
 		return true
 	}
 	if of.facts[n] != f {
-		m.same.Violatef("%s has %v as fact %d of %s, which was %v", id, f, n+1, machineName(part), of.facts[n])
+		m.same.Violatef("%s has %v as fact %d of %s, which was previously %v", id, f, n+1, machineName(part), of.facts[n])
 	}
 	m.same.Hold()
 	return false
@@ -73,7 +73,7 @@ func (m *machines) quiet(id sim.NodeID, part int) {
 		return
 	}
 	m.same.Check(of.told[id] == len(of.facts), func() string {
-		return fmt.Sprintf("%s has %d facts of %s, and had %d", id, of.told[id], machineName(part), len(of.facts))
+		return fmt.Sprintf("%s has %d facts of %s, but had %d", id, of.told[id], machineName(part), len(of.facts))
 	})
 }
 

@@ -36,7 +36,7 @@ func newMembers(r *harness.Run, session time.Duration, one bool) *members {
 // was silent for half of the time at least: it is a broker's clock that counts, and that may be fast.
 func (m *members) expelled(id sim.NodeID, f olep.Expelled) {
 	m.stay.Check(slices.Contains(m.present, f.Member) || f.Silent > m.session/2, func() string {
-		return fmt.Sprintf("%s is no member any more, and was silent for %v at most; members have %v", id, f.Silent, m.session)
+		return fmt.Sprintf("%s was expelled after at most %v of silence, but the session timeout is %v", id, f.Silent, m.session)
 	})
 }
 
@@ -65,7 +65,7 @@ func (m *members) works(now clock.Time) {
 	for i, s := range m.present {
 		again := slices.ContainsFunc(m.present[i+1:], func(o olep.Session) bool { return o>>32 == s>>32 })
 		m.leave.Check(!again, func() string {
-			return fmt.Sprintf("%s is still a member, and its node has begun another session %v ago or before", s, now.Sub(m.since))
+			return fmt.Sprintf("%s is still a member, although its node began another session at least %v ago", s, now.Sub(m.since))
 		})
 	}
 }

@@ -18,7 +18,7 @@ import (
 var onOneLog = &harness.Scenario{
 	Name:  "olep/one-log",
 	Words: logWords,
-	Doc:   "A relational store and a search index follow one log: they come to the same; waiting for an LSN, or reading through the log, cures read skew.",
+	Doc:   "A relational store and a search index follow one log and converge; waiting for an LSN or reading through the log prevents read skew.",
 	Space: oneLogSpace(),
 	Tail:  8 * time.Second,
 	Build: buildOneLog,
@@ -26,7 +26,7 @@ var onOneLog = &harness.Scenario{
 	Views: func(r *harness.Run) []harness.View { k := r.State.(*oneLog); return k.logs.views(k.derived()) },
 	Fits: func(p nemesis.Plan) error {
 		if p.Nodes < 3 {
-			return fmt.Errorf("nodes: a broker and two stores are 3 nodes, not %d", p.Nodes)
+			return fmt.Errorf("nodes: a broker and two stores need 3 nodes, not %d", p.Nodes)
 		}
 		return documentsFit(p)
 	},
@@ -140,7 +140,7 @@ func (k *oneLog) save(p *sim.Proc, w *olep.Producer, r olep.Record, at int) {
 	}
 	if a, ok := k.ask(p, i, question, lsn); ok {
 		k.readBack.Check(a.Through >= lsn, func() string {
-			return fmt.Sprintf("record %d is %v, and %s answers as of %d", lsn, r, k.views[i], a.Through)
+			return fmt.Sprintf("record %d is %v, but %s answers as of %d", lsn, r, k.views[i], a.Through)
 		})
 	}
 }
@@ -177,7 +177,7 @@ func (k *oneLog) compare(p *sim.Proc, w *olep.Producer, key string, at int) {
 	for view, a := range answers {
 		want := k.answer(view, queries[view].Key, moment)
 		k.isMoment.Check(a.Value == want, func() string {
-			return fmt.Sprintf("%s has %q for %s, and the log up to %d has %q", queries[view].View, a.Value, queries[view].Key, moment, want)
+			return fmt.Sprintf("%s has %q for %s, but the log up to %d has %q", queries[view].View, a.Value, queries[view].Key, moment, want)
 		})
 	}
 	if skewed {
@@ -200,7 +200,7 @@ func (k *oneLog) ask(p *sim.Proc, view int, question string, after olep.LSN) (*o
 	}
 	want := k.answer(view, question, a.Through)
 	k.isPrefix.Check(a.Value == want, func() string {
-		return fmt.Sprintf("%s has %q for %s, and the log up to %d has %q", k.views[view], a.Value, question, a.Through, want)
+		return fmt.Sprintf("%s has %q for %s, but the log up to %d has %q", k.views[view], a.Value, question, a.Through, want)
 	})
 	return a, true
 }
@@ -245,7 +245,7 @@ func (k *oneLog) judge() {
 	for _, id := range k.views {
 		has := viewOf(k.run, id).Contents()
 		if has != want.String() {
-			equal.Violatef("%s has\n%s, and the log\n%s", id, has, want.String())
+			equal.Violatef("%s has\n%s, but the log gives\n%s", id, has, want.String())
 		}
 		equal.HoldFor(len(docs))
 	}

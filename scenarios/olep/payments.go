@@ -18,7 +18,7 @@ import (
 var onPayments = &harness.Scenario{
 	Name:  "olep/payments",
 	Words: logWords,
-	Doc:   "Payments as records in the logs of accounts: decided once, posted once, and money is conserved.",
+	Doc:   "Payments as records in per-account logs: each is decided once and posted once, and money is conserved.",
 	Space: paymentsSpace(),
 	Tail:  8 * time.Second,
 	Facts: []string{"Resumed"},
@@ -27,9 +27,9 @@ var onPayments = &harness.Scenario{
 	Views: func(r *harness.Run) []harness.View { k := r.State.(*payments); return k.logs.views(k.derived()) },
 	Fits: func(p nemesis.Plan) error {
 		if p.Nodes < 4 {
-			return fmt.Errorf("nodes: a broker, an executor, a forwarder and a statement are 4 nodes, not %d", p.Nodes)
+			return fmt.Errorf("nodes: a broker, an executor, a forwarder and a statement need 4 nodes, not %d", p.Nodes)
 		}
-		return harness.ArgsAre(p, "an amount from 1 on", func(op nemesis.Op) bool {
+		return harness.ArgsAre(p, "an amount of 1 or more", func(op nemesis.Op) bool {
 			n, err := strconv.Atoi(op.Arg)
 			return err == nil && n > 0
 		})
@@ -246,7 +246,7 @@ const (
 // counts takes in that something has come of a request.
 func (k *payments) counts(id string) {
 	if strings.HasPrefix(id, poisonID) {
-		k.poison.Violatef("something has come of %s", id)
+		k.poison.Violatef("%s has had an effect", id)
 	}
 }
 
@@ -309,7 +309,7 @@ func (k *payments) suppressed(f olep.PaymentSuppressed) {
 	r := &log[f.LSN-1].Record
 	again := slices.ContainsFunc(log, func(e olep.Entry) bool { return e.LSN != f.LSN && e.Log == r.Log && e.Value == r.Value })
 	k.twice.Check(again, func() string {
-		return fmt.Sprintf("record %d of %s, %q, does not count, and no other says so", f.LSN, r.Log, r.Value)
+		return fmt.Sprintf("record %d of %s, %q, is ignored, although no other record justifies that", f.LSN, r.Log, r.Value)
 	})
 }
 
@@ -459,7 +459,7 @@ func (k *payments) judge() {
 				continue
 			}
 			same.Check(view == balance, func() string {
-				return fmt.Sprintf("%s has %d by its executor, and %d by a statement", name, balance, view)
+				return fmt.Sprintf("%s has %d according to its executor, but %d according to a statement", name, balance, view)
 			})
 		}
 	}

@@ -27,7 +27,7 @@ func watchPositions(r *harness.Run, ids ...sim.NodeID) {
 				return
 			}
 			kept.Check(f.From >= had[s.Node], func() string {
-				return fmt.Sprintf("%s goes on at %d of partition %d, and had come to %d", s.Node, f.From, f.Partition, had[s.Node])
+				return fmt.Sprintf("%s resumes at %d of partition %d, but had reached %d", s.Node, f.From, f.Partition, had[s.Node])
 			})
 		case olep.Halted:
 			halted[s.Node] = true

@@ -130,7 +130,7 @@ func (all allLogs) judge(r *harness.Run, list []derived) {
 			}
 			ahead := has != want && all.comesTo(v, has, through+1, min(n.Reach(), olep.LSN(len(all[v.partition]))))
 			same.Check(has == want || ahead, func() string {
-				return fmt.Sprintf("%s has as %s/%d at %d\n%sand the log comes to\n%s", id, v.name, v.partition, through, has, want)
+				return fmt.Sprintf("%s has as %s/%d at %d\n%sbut the log gives\n%s", id, v.name, v.partition, through, has, want)
 			})
 		}
 	}

@@ -53,7 +53,7 @@ func checkAcknowledged(r *harness.Run, log []olep.Entry, first olep.LSN, records
 	for i := range records {
 		lsn := first + olep.LSN(i)
 		acknowledgedInLog(r).Check(1 <= lsn && lsn <= olep.LSN(len(log)) && log[lsn-1].Record == records[i], func() string {
-			return fmt.Sprintf("%s is acknowledged as record %d, and the log of %d records has another one there",
+			return fmt.Sprintf("%s is acknowledged as record %d, but the log of %d records has a different record there",
 				recordText(&records[i]), lsn, len(log))
 		})
 	}
@@ -107,7 +107,7 @@ func viewClients(
 		Waiting: func() string {
 			var text []string
 			for _, id := range views {
-				text = append(text, fmt.Sprintf("%s waits for %d, and the log ends with %d", id, viewOf(r, id).Next(), last(id)))
+				text = append(text, fmt.Sprintf("%s waits for %d, but the log ends at %d", id, viewOf(r, id).Next(), last(id)))
 			}
 			return strings.Join(text, "; ")
 		},

@@ -27,7 +27,7 @@ func streamScenario(g olep.Guarantee) *harness.Scenario {
 	s := &harness.Scenario{
 		Name:  "olep/stream",
 		Words: logWords,
-		Doc:   "Clicks joined with a table, sent on by another key and counted; tables are restored from changelogs, exactly once.",
+		Doc:   "Clicks are joined with a table, repartitioned and counted exactly once; tables are restored from changelogs.",
 		Space: streamSpace(),
 		Tail:  8 * time.Second,
 		Facts: []string{"ProducerOpened", "ProducerFenced", "DuplicateSuppressed", "VisitSuppressed"},
@@ -36,11 +36,11 @@ func streamScenario(g olep.Guarantee) *harness.Scenario {
 		Views: func(r *harness.Run) []harness.View { return r.State.(*streams).views() },
 		Fits: func(p nemesis.Plan) error {
 			if p.Nodes < 2 {
-				return fmt.Errorf("nodes: a broker and a worker are 2 nodes, not %d", p.Nodes)
+				return fmt.Errorf("nodes: a broker and a worker need 2 nodes, not %d", p.Nodes)
 			}
 			for i, op := range p.Ops {
 				if op.Key == "" || strings.Contains(op.Key, " ") {
-					return fmt.Errorf("ops[%d].key: %q is no name of a user: a word", i, op.Key)
+					return fmt.Errorf("ops[%d].key: %q is not a valid user name; use a single word", i, op.Key)
 				}
 			}
 			return harness.ArgsAre(p, "a number from 1 to 16", func(op nemesis.Op) bool {
@@ -52,7 +52,7 @@ func streamScenario(g olep.Guarantee) *harness.Scenario {
 	}
 	if g == olep.AtLeastOnce {
 		s.Name = "olep/stream-at-least-once"
-		s.Doc = "A demonstration: changes, outputs and position that are written one after the other are counted again when a task is taken over."
+		s.Doc = "A demonstration: writing state, output and offset non-atomically counts records twice when a task fails over."
 		s.Anomaly = `always "` + countsExact + `"`
 		s.Facts = []string{"ProducerOpened", "DuplicateSuppressed"}
 	}
@@ -212,7 +212,7 @@ func (k *streams) watch() {
 			part := &k.parts[f.Partition]
 			if table, known := part.tables[f.Next]; known && k.exact {
 				k.same.Check(table == f.Table, func() string {
-					return fmt.Sprintf("at %d of partition %d there is %q, where it was %q", f.Next, f.Partition, f.Table, table)
+					return fmt.Sprintf("offset %d of partition %d holds %q, but previously held %q", f.Next, f.Partition, f.Table, table)
 				})
 			}
 			part.tables[f.Next] = f.Table
@@ -314,7 +314,7 @@ func (k *streams) visit(e *olep.Entry) {
 	}
 	want := k.region(v.Partition, v.LSN)
 	k.joined.Check(v.Region == want, func() string {
-		return fmt.Sprintf("%+v: by its place %s was in %s", v, v.User, want)
+		return fmt.Sprintf("%+v: at that point %s was in %s", v, v.User, want)
 	})
 }
 
@@ -391,11 +391,11 @@ func (k *streams) waiting() string {
 	var text []string
 	for i := range k.parts {
 		if part := &k.parts[i]; part.position <= part.inputs {
-			text = append(text, fmt.Sprintf("the task of partition %d is at %d, and there are inputs up to %d", i, part.position, part.inputs))
+			text = append(text, fmt.Sprintf("the task of partition %d is at %d, but its input extends to %d", i, part.position, part.inputs))
 		}
 	}
 	if len(text) == 0 {
-		return "clients are not done"
+		return "clients have not finished"
 	}
 	return strings.Join(text, "; ")
 }
@@ -408,7 +408,7 @@ func (k *streams) judge() {
 		for _, e := range k.parts[i].entries {
 			if e.Log == olep.ClickLog {
 				want[k.region(i, e.LSN)]++
-				lost.Check(k.seen[clickAt{i, e.LSN}], func() string { return fmt.Sprintf("%s of partition %d is no visit", e, i) })
+				lost.Check(k.seen[clickAt{i, e.LSN}], func() string { return fmt.Sprintf("%s of partition %d is not a visit", e, i) })
 			}
 		}
 	}
@@ -422,11 +422,11 @@ func (k *streams) judge() {
 			continue
 		}
 		exact.Check(n == want[region], func() string {
-			return fmt.Sprintf("there are %d clicks in %s, and %d were counted", want[region], region, n)
+			return fmt.Sprintf("there are %d clicks in %s, but %d were counted", want[region], region, n)
 		})
 		if k.exact {
 			k.outputs.Check(part.counts[region] == n, func() string {
-				return fmt.Sprintf("%d were counted in %s, and the last output is %d", n, region, part.counts[region])
+				return fmt.Sprintf("%d were counted in %s, but the last output is %d", n, region, part.counts[region])
 			})
 		}
 	}
@@ -444,7 +444,7 @@ func (k *streams) duals() {
 			at, _ := strconv.ParseUint(table[olep.PositionKey], 10, 64)
 			text, want := tableText(table), part.tables[olep.LSN(at)]
 			dual.Check(text == want, func() string {
-				return fmt.Sprintf("the changelog of partition %d up to %d is %q, and the table at %d was %q", i, end, text, at, want)
+				return fmt.Sprintf("the changelog of partition %d up to %d is %q, but the table at %d was %q", i, end, text, at, want)
 			})
 		}
 		table, at := map[string]string{}, olep.LSN(0)

@@ -36,7 +36,7 @@ var (
 	readSkew = &harness.Scenario{
 		Name:    "olep/read-skew",
 		Words:   logWords,
-		Doc:     "A demonstration: what is read in two stores of one log, and not through it, is no snapshot: G-single.",
+		Doc:     "A demonstration: reading two stores of one log directly, bypassing the log, causes read skew (G-single).",
 		Anomaly: isolationProperty(checkers.SnapshotIsolation),
 		Space:   transactionsSpace("olep/read-skew", 3, nemesis.OpKind{Kind: "look", Weight: 10, Key: true, Arg: anotherList}),
 		Tail:    8 * time.Second,
@@ -49,7 +49,7 @@ var (
 	split = &harness.Scenario{
 		Name:    "olep/split-transactions",
 		Words:   logWords,
-		Doc:     "A demonstration: transactions with a record in each of two partitions have no order, not even of writes: G0.",
+		Doc:     "A demonstration: transactions split across two partitions have no consistent write order (G0).",
 		Anomaly: isolationProperty(checkers.ReadUncommitted),
 		Space:   transactionsSpace("olep/split-transactions", 4),
 		Tail:    8 * time.Second,
@@ -96,7 +96,7 @@ func transactionsSpace(name string, nodes int, more ...nemesis.OpKind) nemesis.S
 func transactionsFit(nodes int) func(p nemesis.Plan) error {
 	return func(p nemesis.Plan) error {
 		if p.Nodes < nodes {
-			return fmt.Errorf("nodes: brokers and two stores are %d nodes, not %d", nodes, p.Nodes)
+			return fmt.Errorf("nodes: the brokers and two stores need %d nodes, not %d", nodes, p.Nodes)
 		}
 		return harness.ArgsAre(p, "another list than "+strings.Join(listNames, ", "), func(op nemesis.Op) bool {
 			return op.Kind == "poison" || slices.Contains(listNames, op.Arg) && op.Arg != op.Key
@@ -289,7 +289,7 @@ func (k *transactions) repeat(p *sim.Proc, w *olep.Transactor, t *transacted) {
 	lists, err := w.Do(p, t.Transaction)
 	k.told = append(k.told, func() {
 		k.again.Check(err == t.err && reflect.DeepEqual(lists, t.lists), func() string {
-			return fmt.Sprintf("%s ended with %v, %v, and asked for again with %v, %v", t.ID, t.lists, t.err, lists, err)
+			return fmt.Sprintf("%s ended with %v, %v, but its retry ended with %v, %v", t.ID, t.lists, t.err, lists, err)
 		})
 	})
 }

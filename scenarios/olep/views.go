@@ -19,7 +19,7 @@ import (
 var onViews = &harness.Scenario{
 	Name:  "olep/views",
 	Words: logWords,
-	Doc:   "Views of one log, some slow, some wrong at first: new versions and whoever asks have them made anew while it is written.",
+	Doc:   "Materialized views of one log, some slow or initially buggy, are rebuilt on upgrade or on request while writes continue.",
 	Space: viewsSpace(),
 	Tail:  8 * time.Second,
 	Facts: []string{"Stuck", "Jumped", "Compacted"},
@@ -28,7 +28,7 @@ var onViews = &harness.Scenario{
 	Views: func(r *harness.Run) []harness.View { k := r.State.(*shop); return k.logs.views(k.derived()) },
 	Fits: func(p nemesis.Plan) error {
 		if p.Nodes < 4 {
-			return fmt.Errorf("nodes: a broker and views of three kinds are 4 nodes, not %d", p.Nodes)
+			return fmt.Errorf("nodes: a broker and three kinds of views need 4 nodes, not %d", p.Nodes)
 		}
 		return harness.ArgsAre(p, "an amount, or one of "+strings.Join(documentWords, ", "), func(op nemesis.Op) bool {
 			return op.Kind != "sell" && op.Kind != "save" || op.Kind == "sell" && op.Arg != "" || slices.Contains(documentWords, op.Arg)
@@ -213,7 +213,7 @@ func buildViews(r *harness.Run) {
 			for i := range k.views {
 				text = append(text, fmt.Sprintf("%s waits for %d", k.views[i].id, k.view(i).Next()))
 			}
-			return fmt.Sprintf("%s; the log ends with %d", strings.Join(text, ", "), len(k.logs[0]))
+			return fmt.Sprintf("%s; the log ends at %d", strings.Join(text, ", "), len(k.logs[0]))
 		},
 	}.After(tail))
 }
@@ -296,7 +296,7 @@ func (k *shop) watch() {
 			}
 		case olep.Rebuilding:
 			k.begun.Check(f.Asked == "" || !k.done[rebuilt{s.Node, f.Asked}], func() string {
-				return fmt.Sprintf("%s begins anew for request %s again", s.Node, f.Asked)
+				return fmt.Sprintf("%s rebuilds a second time for request %s", s.Node, f.Asked)
 			})
 			k.done[rebuilt{s.Node, f.Asked}] = true
 			if k.views[i].goal > 0 {
@@ -314,7 +314,7 @@ func (k *shop) watch() {
 			}
 		case olep.Rebuilt:
 			k.over.Check(f.Through >= k.views[i].goal, func() string {
-				return fmt.Sprintf("%s has %d records anew, and had %d", s.Node, f.Through, k.views[i].goal)
+				return fmt.Sprintf("%s has %d records after rebuilding, but had %d", s.Node, f.Through, k.views[i].goal)
 			})
 			k.views[i].goal = 0
 		case olep.Jumped:
@@ -361,7 +361,7 @@ func (k *shop) compare(v *shopView, view *olep.View, s *olep.Store) {
 		k.lagged.Hold()
 	}
 	if v.jumped > 0 {
-		k.goesOn.Check(through+1 >= v.jumped, func() string { return fmt.Sprintf("%s is at %d, and was to go on at %d", v.id, through, v.jumped) })
+		k.goesOn.Check(through+1 >= v.jumped, func() string { return fmt.Sprintf("%s is at %d, but should have resumed at %d", v.id, through, v.jumped) })
 	}
 	want, loose := k.fold(v.kind, olep.Version(s), through, v.gaps)
 	has := lines(view.Contents())
@@ -373,7 +373,7 @@ func (k *shop) compare(v *shopView, view *olep.View, s *olep.Store) {
 		return
 	}
 	k.isFold.Check(maps.Equal(has, want.state) && slices.Equal(olep.Poison(s), want.poison), func() string {
-		return fmt.Sprintf("%s of version %d at %d has %v without %d, and the log comes to %v without %d",
+		return fmt.Sprintf("%s of version %d at %d has %v without %d, but the log gives %v without %d",
 			v.id, olep.Version(s), through, has, olep.Poison(s), want.state, want.poison)
 	})
 }
@@ -499,7 +499,7 @@ func (k *shop) ask(p *sim.Proc, i int, key string, after olep.LSN) {
 	}
 	if after > 0 {
 		k.read.Check(a.Through >= after, func() string {
-			return fmt.Sprintf("%s was to wait for %d, and answers as of %d", v.id, after, a.Through)
+			return fmt.Sprintf("%s should have waited for %d, but answers as of %d", v.id, after, a.Through)
 		})
 	}
 	want, loose := k.fold(v.kind, a.Version, a.Through, nil)
@@ -520,7 +520,7 @@ func (k *shop) ask(p *sim.Proc, i int, key string, after olep.LSN) {
 		text = strings.Join(found, " ")
 	}
 	k.isFold.Check(a.Value == text, func() string {
-		return fmt.Sprintf("%s of version %d answers %q for %s as of %d, and the log comes to %q", v.id, a.Version, a.Value, key, a.Through, text)
+		return fmt.Sprintf("%s of version %d answers %q for %s as of %d, but the log gives %q", v.id, a.Version, a.Value, key, a.Through, text)
 	})
 }
 
@@ -574,7 +574,7 @@ func (k *shop) judge() {
 		v := &k.views[i]
 		for _, lsn := range olep.Poison(k.view(i).Store()) {
 			reported.Check(v.known[lsn], func() string {
-				return fmt.Sprintf("%s of version %d has skipped record %d and has not said so", v.id, v.version, lsn)
+				return fmt.Sprintf("%s of version %d skipped record %d without reporting it", v.id, v.version, lsn)
 			})
 		}
 	}

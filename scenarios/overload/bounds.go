@@ -40,7 +40,7 @@ func (w *watcher) boundRetries(c service.Config) func(s service.Served) {
 		}
 		if retries > 0 {
 			bounded.Check(retries <= most, func() string {
-				return fmt.Sprintf("%d requests with %d answers have made %d retries, and may make %d", w.all.asked, w.all.good, retries, most)
+				return fmt.Sprintf("%d requests with %d successes made %d retries, but the budget allows %d", w.all.asked, w.all.good, retries, most)
 			})
 		}
 	}
@@ -58,7 +58,7 @@ func (w *watcher) boundLatency(u service.Users) func(s service.Served) {
 		latencies := w.system().Totals().Latency
 		slowest := latencies.Quantile(1000) // rounded up by at most an eighth
 		timely.Check(slowest <= most+most/8, func() string {
-			return fmt.Sprintf("an answer has taken about %v, and users give up after %v", slowest, most)
+			return fmt.Sprintf("a response took about %v, but users time out after %v", slowest, most)
 		})
 	}
 }
@@ -76,7 +76,7 @@ func (w *watcher) boundHeld(s service.Service, most int) func(s service.Served) 
 		state := w.system().Inspect().(systemState)
 		if held, up := state.Held[s.Name], s.Machines-state.Down[s.Name]; held != 0 {
 			bounded.Check(0 < held && held <= up*most, func() string {
-				return fmt.Sprintf("%d machines of %s hold %d requests, and each may hold %d", up, s.Name, held, most)
+				return fmt.Sprintf("%d machines of %s hold %d requests, but each may hold only %d", up, s.Name, held, most)
 			})
 		}
 	}

@@ -15,32 +15,32 @@ import (
 // Scenarios are those of services. Each that stays down is followed by what brings it back.
 func Scenarios() []*harness.Scenario {
 	return []*harness.Scenario{
-		demonstration("overload/retry-storm", "A demonstration: users who ask again keep a service down when the surge is over.", surge, alone),
-		demonstration("overload/backoff", "A demonstration: it does not help that users wait before they ask again, since others come meanwhile.", surge, alone.with(backoffs)),
-		scenario("overload/retry-budget", "Users ask again as often as answers have paid for.", surge, alone.with(backoffs, budgets)),
-		scenario("overload/breaker", "A breaker keeps users away until the queue is short again.", surge, alone.with(breakers)),
+		demonstration("overload/retry-storm", "A demonstration: retries keep a service overloaded after the surge has ended.", surge, alone),
+		demonstration("overload/backoff", "A demonstration: backoff alone does not end a retry storm, because new users keep arriving.", surge, alone.with(backoffs)),
+		scenario("overload/retry-budget", "Successful requests refill a retry budget, which bounds retries.", surge, alone.with(backoffs, budgets)),
+		scenario("overload/breaker", "A circuit breaker rejects requests until the queue has drained.", surge, alone.with(breakers)),
 
-		demonstration("overload/cold-cache", "A demonstration: a store never gets to fill the cache that it needs.", cold, cached),
-		scenario("overload/cold-cache-limit", "A store that takes no more than it can do fills the cache.", cold, cached.with(anyLimit)),
+		demonstration("overload/cold-cache", "A demonstration: an overloaded store never manages to warm the cache that it depends on.", cold, cached),
+		scenario("overload/cold-cache-limit", "A store that limits admission to its capacity warms the cache.", cold, cached.with(anyLimit)),
 
-		demonstration("overload/slow-machine", "A demonstration: one slow machine holds all workers of a service, and when it is fast again, their users ask again.", slow, behind),
-		servingOthers(demonstration("overload/one-breaker", "A demonstration: a breaker for all machines makes one that is slow look like all.",
+		demonstration("overload/slow-machine", "A demonstration: one slow machine ties up all of a service's workers, and retries sustain the overload after it recovers.", slow, behind),
+		servingOthers(demonstration("overload/one-breaker", "A demonstration: a circuit breaker shared by all machines turns one slow machine into a full outage.",
 			slow, behind.with(oneBreaker), goesOn)),
-		servingOthers(scenario("overload/slow-machine-avoided", "Callers find out which machine is slow, and ask others.", slow, behind.with(manyBreakers))),
+		servingOthers(scenario("overload/slow-machine-avoided", "Callers detect the slow machine and route around it.", slow, behind.with(manyBreakers))),
 
-		demonstration("overload/lost-machine", "A demonstration: one machine is lost, the others die of its work, and each that comes back dies of all.", loss(20), mortal),
-		scenario("overload/lost-machine-shed", "Machines turn away what they cannot do, and begin with what matters less.", loss(20), mortal.with(limit, priorities)),
+		demonstration("overload/lost-machine", "A demonstration: the load of one lost machine crashes the others, and each machine that restarts is overwhelmed in turn.", loss(20), mortal),
+		scenario("overload/lost-machine-shed", "Machines shed excess load, lowest priority first.", loss(20), mortal.with(limit, priorities)),
 
-		demonstration("overload/deploy", "A demonstration: a deploy halves a service, and the queue of that time is never done.", loss(50), alone),
-		scenario("overload/deploy-newest-first", "Who comes last is served first, and nobody waits for long.", loss(50), alone.with(newestFirst)),
+		demonstration("overload/deploy", "A demonstration: a deploy halves a service's capacity, and the resulting backlog never drains.", loss(50), alone),
+		scenario("overload/deploy-newest-first", "Serving the newest request first, with bounded queueing time, drains the backlog.", loss(50), alone.with(newestFirst)),
 
-		demonstration("overload/failover", "A demonstration: half of the store is lost, and three services ask the rest again, and again.", loss(50), chain),
-		scenario("overload/failover-deadlines", "Services know how long their callers wait, and do nothing for those that are gone.", loss(50), chain.with(deadlines)),
+		demonstration("overload/failover", "A demonstration: half of the store is lost, and retries in three tiers of services overload the rest.", loss(50), chain),
+		scenario("overload/failover-deadlines", "Services propagate deadlines and drop work whose caller has timed out.", loss(50), chain.with(deadlines)),
 
-		demonstration("overload/hedging", "A demonstration: who asks two machines, to be served sooner, doubles the work when there is too much of it.", surge, hedging),
-		scenario("overload/hedging-budget", "Answers pay for second requests, too.", surge, hedging.with(budgets)),
+		demonstration("overload/hedging", "A demonstration: hedged requests double the load just when the service is overloaded.", surge, hedging),
+		scenario("overload/hedging-budget", "Hedged requests are limited by a budget that successful requests refill.", surge, hedging.with(budgets)),
 
-		anything("overload/defended", "Three services with all defences come back from all that can happen to them.", defended),
+		anything("overload/defended", "Three services with every defense recover from any combination of faults.", defended),
 	}
 }
 
@@ -78,7 +78,7 @@ func scenario(name, doc string, trouble nemesis.FaultKind, system system) *harne
 		},
 		Fits: func(p nemesis.Plan) error {
 			if p.Nodes != 1 {
-				return errors.New("nodes: one node has all machines of these services; write 1")
+				return errors.New("nodes: must be 1, because one node simulates all machines of these services")
 			}
 			return nil
 		},

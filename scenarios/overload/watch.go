@@ -45,7 +45,7 @@ func (c count) plus(o count) count {
 func (c count) minus(o count) count { return c.plus(count{-o.asked, -o.good, -o.failed}) }
 
 func (c count) String() string {
-	return fmt.Sprintf("in the last second users asked for %d things, and got %d", c.asked, c.good)
+	return fmt.Sprintf("in the last second users sent %d requests, of which %d succeeded", c.asked, c.good)
 }
 
 // has reports whether so many percent of what was asked for was answered.
@@ -117,7 +117,7 @@ func (w *watcher) shedInTurn() func(s service.Served) {
 	fair, low := w.run.Checks.Always(inTurn), w.run.Checks.Sometimes("low priorities are shed")
 	return func(s service.Served) {
 		if s.Unfair > 0 {
-			fair.Violatef("%d requests were turned away while others waited that matter less", s.Unfair)
+			fair.Violatef("%d requests were shed while lower-priority requests were queued", s.Unfair)
 		}
 		fair.HoldFor(int(s.Shed[service.High] + s.Shed[service.Low]))
 		if s.Shed[service.Low] > 0 {
@@ -133,7 +133,7 @@ func (w *watcher) comeApart() func(s service.Served) {
 			return
 		}
 		spread.Check(s.Together <= 2, func() string { // two may meet by chance
-			return fmt.Sprintf("%d came back at one moment", s.Together)
+			return fmt.Sprintf("%d retried at the same instant", s.Together)
 		})
 	}
 }

@@ -153,7 +153,7 @@ func (n *answering) Timeout(env sim.Env, t sim.Timer) {
 		n.beats++
 	}
 	if n.beats > 5 { // there are three in an election timeout
-		ends.Violatef("%v hands over to %v, and has sent %d heartbeats since it began to", env.ID(), n.raft.Heir(), n.beats)
+		ends.Violatef("%v is still transferring leadership to %v after %d heartbeats", env.ID(), n.raft.Heir(), n.beats)
 		return
 	}
 	ends.Hold()

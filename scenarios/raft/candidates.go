@@ -38,16 +38,16 @@ func (n *answering) ask(env sim.Env, from sim.NodeID, m *raft.VoteRequest) {
 	}
 	switch {
 	case n.ear.unsaved:
-		n.asked.saved.Violatef("%v gives %v its vote in term %d, and has not written that down", env.ID(), from, m.Term)
+		n.asked.saved.Violatef("%v grants %v its vote in term %d without persisting it", env.ID(), from, m.Term)
 	case (m.Pre || m.Term < now) && n.raft.Version() != before && !n.raft.Halted():
 		n.asked.outdated.Violatef("%v is in term %d, and %v of %v changes it", env.ID(), now, m, from)
 	case m.Term > now && hears && (n.ear.granted || n.raft.Term() != now):
-		n.asked.loyal.Violatef("%v hears the leader of term %d, and yields to %v of %v", env.ID(), now, m, from)
+		n.asked.loyal.Violatef("%v is in contact with the leader of term %d, but yields to %v of %v", env.ID(), now, m, from)
 	case n.ear.granted && !m.Appointed && m.Term > was.term && env.Elapsed()-was.at < n.raft.Loyalty():
-		n.promised.Violatef("%v helps %v to lead term %d, %v after it heard the leader of term %d, whose lease may last for %v",
+		n.promised.Violatef("%v helps elect %v in term %d only %v after hearing from the leader of term %d, whose lease may last %v",
 			env.ID(), from, m.Term, env.Elapsed()-was.at, was.term, n.raft.Loyalty())
 	case n.ear.timed && !n.ear.granted && !led:
-		n.asked.patient.Violatef("%v refuses %v of %v, and begins anew to wait for its own campaign", env.ID(), m, from)
+		n.asked.patient.Violatef("%v rejects %v of %v, but resets its election timer", env.ID(), m, from)
 	default:
 		countCase(n.asked.saved, n.ear.granted && !m.Pre)
 		countCase(n.asked.outdated, m.Pre || m.Term < now)

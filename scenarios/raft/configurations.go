@@ -116,7 +116,7 @@ func (c *configurations) checkMember(id sim.NodeID) {
 	})
 	got, disks := member.Group(), c.disksKnownTo(member)
 	c.latest.Check(got.String() == want.members && (want.disks == nil || slices.Equal(disks, want.disks)), func() string {
-		return fmt.Sprintf("%v uses %v on disks %v, and its latest configuration is that of entry %d, %s on disks %v",
+		return fmt.Sprintf("%v uses %v on disks %v, but its latest configuration is that of entry %d, %s on disks %v",
 			id, got, disks, want.Index, want.members, want.disks)
 	})
 }

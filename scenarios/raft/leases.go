@@ -13,12 +13,12 @@ import (
 
 var (
 	leases = withLeases(withRare(group.KV("raft/lease",
-		"Leaders read by themselves for as long as a quorum has promised to elect nobody. Clocks drift, by less than leases allow for.",
+		"Leaders serve reads locally under a lease from a quorum. Clock drift stays within the lease's margin.",
 		watched(leasing))))
 
 	frozen = func() *harness.Scenario {
 		s := withRare(group.KV("raft/lease-frozen",
-			"A demonstration: a leader whose clock stands still has a lease for ever, and reads what was true before the next leader.",
+			"A demonstration: a leader with a frozen clock never sees its lease expire, and serves stale reads.",
 			watched(leasing)))
 		s.Anomaly = `always "a confirmed read covers what was committed before it"`
 		seconds := nemesis.Range[time.Duration]{Min: time.Second, Max: 5 * time.Second}
@@ -64,7 +64,7 @@ func withLeases(s *harness.Scenario) *harness.Scenario {
 					other := r.World.Node(id).(*answering).raft
 					now, _ := r.World.Idle(id)
 					if end := other.LeaseEnd(); r.World.Up(id) && other.Term() < f.Term && now < end { // votes of an earlier term do no harm
-						promised.Violatef("%v leads term %d, and %v has a lease for another %v", s.Node, f.Term, id, end-now)
+						promised.Violatef("%v leads term %d while %v holds a lease for another %v", s.Node, f.Term, id, end-now)
 						return
 					}
 				}

@@ -10,7 +10,7 @@ import (
 )
 
 var membership = withChanges("raft/membership",
-	"The store goes on while members come, go, and get or lose their votes, one at a time or several at once.",
+	"The store stays available while members join, leave, and are promoted or demoted, singly or by joint consensus.",
 	watchedWith(func(o group.Options, c raft.Config) sim.Node {
 		d := sim.NewStream(o.Seed, "raft membership")
 		fewest := min(3, len(c.Peers))
@@ -60,7 +60,7 @@ func watchChanges(r *harness.Run) {
 			}
 		case replicated.Regrouped:
 			if committed := r.World.Node(s.Node).(*answering).raft.Committed(); committed < first[s.Node] {
-				settled.Violatef("%v takes the group to be %v, and has committed nothing from entry %d on, with which it began to lead", s.Node, f.Members, first[s.Node])
+				settled.Violatef("%v switches to configuration %v before committing entry %d, the first of its term", s.Node, f.Members, first[s.Node])
 				return
 			}
 			countCase(settled, first[s.Node] > 0)
@@ -107,7 +107,7 @@ func watchUndone(r *harness.Run) {
 			}
 			cut[s.Node] = false // and what has come in the place of the lost entries is there
 			if has.String() != want {
-				undone.Violatef("%v takes the group to be %v, and the latest that its log has is %v", s.Node, has, want)
+				undone.Violatef("%v uses configuration %v, but the latest in its log is %v", s.Node, has, want)
 				return
 			}
 			undone.Hold()
@@ -131,7 +131,7 @@ func watchAnswering(r *harness.Run) {
 				return
 			}
 			if !f.Quorum(leader.Hears) {
-				keeps.Violatef("%v makes the group %v, and too few of its voters have answered lately", s.Node, f.Members)
+				keeps.Violatef("%v proposes configuration %v, but too few of its voters have responded recently", s.Node, f.Members)
 				return
 			}
 			keeps.Hold()

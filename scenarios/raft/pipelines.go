@@ -14,7 +14,7 @@ import (
 
 // pipelines has leaders that do not wait for each answer, or ask for each read.
 var pipelines = withPipelines(withRare(group.KV("raft/pipeline",
-	"Leaders send entries ahead of answers, up to a limit, and reads share the question whether they still lead.",
+	"Leaders pipeline entries up to a limit, and batch the leadership checks of reads.",
 	watchedWith(func(o group.Options, c raft.Config) sim.Node {
 		c.Window, c.BatchReads = window(o), true
 		return raft.NewKV(c)
@@ -45,7 +45,7 @@ func watchWindows(r *harness.Run) {
 		}
 		settled := max(longest[p.To], assumed[p.From])
 		within.Check(m.PrevIndex < settled+size, func() string {
-			return fmt.Sprintf("%v sends %v to %v, which has at most %d entries, and Window is %d", p.From, m, p.To, settled, size)
+			return fmt.Sprintf("%v sends %v to %v, which has at most %d entries, although Window is %d", p.From, m, p.To, settled, size)
 		})
 	})
 }

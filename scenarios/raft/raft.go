@@ -20,25 +20,25 @@ func Scenarios() []*harness.Scenario {
 
 var (
 	keyValues = withRare(group.KV("raft/kv",
-		"A key-value store on Raft, with client sessions and both ways of reading, is linearizable.",
+		"A key-value store on Raft, with client sessions and reads through the log or ReadIndex, is linearizable.",
 		watched(func(c raft.Config) sim.Node { return raft.NewKV(c) })))
 
 	logService = withRecordLimits(withRare(group.Records("raft/log",
-		"A replicated log as a service: an append returns the record's offset, ranges are read back.",
+		"A replicated log as a service: appends return the record's offset, and clients read ranges back.",
 		watchedWith(func(o group.Options, c raft.Config) sim.Node {
 			c.Snapshot = 8 * uint64(o.Limit)
 			return raft.NewLogService(c)
 		}))))
 
 	elections = withRare(group.Election("raft/election",
-		"Elections under faults, without clients: at most one leader per term, and one at last.",
+		"Elections under faults, without clients: at most one leader per term, and eventually a leader.",
 		watched(alone)))
 
 	// One member in some plans hears nobody, but is heard: see group.Options.
 	deposed = &harness.Scenario{
 		Name:    "raft/deposed",
 		Words:   elections.Words,
-		Doc:     "A demonstration: without PreVote and CheckQuorum, a member that hears nobody deposes every leader.",
+		Doc:     "A demonstration: without PreVote and CheckQuorum, a member that receives no messages deposes every leader.",
 		Anomaly: `eventually "all follow one leader"`,
 		Space: func() nemesis.Space {
 			s := nemesis.DefaultSpace("raft/deposed")
@@ -144,7 +144,7 @@ func beginsAnew(r *harness.Run, leader sim.NodeID, term uint64, anew *checkers.P
 	member := r.World.Node(leader).(*answering).raft
 	for _, id := range r.Servers() {
 		if match := member.Match(id); match > 0 && id != leader {
-			anew.Violatef("%v begins to lead term %d, and takes %v to have the entries up to %d", leader, term, id, match)
+			anew.Violatef("%v becomes leader of term %d assuming that %v already has the entries through %d", leader, term, id, match)
 			return
 		}
 	}

@@ -22,7 +22,7 @@ func TestAVoiceInTheCore(t *testing.T) {
 	p.Core = []sim.NodeID{1, 2, 3}
 	r := deposed.Run(p, harness.Options{})
 	require.Equal(t, deposed.Anomaly, r.Property)
-	require.Regexp(t, `no leader lasted 1.5s, of \d+ seen to come and go; `, r.Detail)
+	require.Regexp(t, `no leader lasted 1.5s, out of \d+ elected; `, r.Detail)
 	r = elections.Run(p, harness.Options{})
 	require.Equal(t, checkers.Valid, r.Verdict, r.Detail)
 }

@@ -17,7 +17,7 @@ func watchReads(r *harness.Run) {
 	sim.On(r.World, func(s *sim.Step, _ raft.BecameLeader) {
 		asked := r.World.Node(s.Node).(*answering).server.(interface{ Reads() uint64 }).Reads()
 		if answered[s.Node] != asked {
-			answers.Violatef("%v leads again, and of %d reads that it was asked to confirm %d have an answer", s.Node, asked, answered[s.Node])
+			answers.Violatef("%v becomes leader again, but of %d earlier reads only %d have been answered", s.Node, asked, answered[s.Node])
 			return
 		}
 		answers.HoldFor(int(asked))

@@ -18,7 +18,7 @@ import (
 
 // snapshots has members that drop entries soon, so that whoever was away for a while needs a snapshot.
 var snapshots = withSnapshots(withRare(group.KV("raft/snapshot",
-	"Members take snapshots and drop the entries behind them; whoever lacks these gets a snapshot, in parts.",
+	"Members take snapshots and compact their logs; a lagging follower receives a snapshot in chunks.",
 	watchedWith(func(o group.Options, c raft.Config) sim.Node {
 		c.Snapshot, c.Keep, c.Part = snapshotLimits(o)
 		return raft.NewKV(c)
@@ -63,7 +63,7 @@ func watchSnapshotLimits(r *harness.Run) {
 	monitor.Sends(r, func(p *sim.Packet) {
 		if m, ok := p.Msg.(*raft.InstallSnapshot); ok {
 			bounded.Check(len(m.Part) <= part, func() string {
-				return fmt.Sprintf("%v sends %v, and Part is %d", p.From, m, part)
+				return fmt.Sprintf("%v sends %v, although Part is %d", p.From, m, part)
 			})
 		}
 	})
@@ -77,7 +77,7 @@ func watchSnapshotLimits(r *harness.Run) {
 		// A log remembers the term of the last entry that it has dropped.
 		m, dropped := memberAt(r, s.Node), f.Index-keep
 		kept.Check(m.TermOf(dropped) != 0 && m.TermOf(dropped-1) == 0, func() string {
-			return fmt.Sprintf("%v has a snapshot of entries up to %d, and its log does not begin at %d", s.Node, f.Index, dropped+1)
+			return fmt.Sprintf("%v has a snapshot through index %d, but its log does not begin at %d", s.Node, f.Index, dropped+1)
 		})
 	})
 }
@@ -87,9 +87,9 @@ func withSnapshots(s *harness.Scenario) *harness.Scenario {
 	s.Space.Facts = append(slices.Clone(s.Space.Facts), "InstalledSnapshot", "SnapshotTaken") // faults strike there, too
 	words := *s.Words
 	words.Says = append([]trace.Saying{
-		{Match: `^InstallSnapshot\{Term:(\d+) Last:(\d+)/`, Say: "sends a part of a snapshot of entries up to $2, in term $1", About: []string{"index $2"}},
-		{Match: `^SnapshotTaken\{Index:(\d+)`, Say: "takes a snapshot of entries up to $1", About: []string{"index $1"}},
-		{Match: `^SnapshotBegun\{Index:(\d+)`, Say: "has the first part of a snapshot of entries up to $1", About: []string{"index $1"}},
+		{Match: `^InstallSnapshot\{Term:(\d+) Last:(\d+)/`, Say: "sends a chunk of its snapshot through index $2 in term $1", About: []string{"index $2"}},
+		{Match: `^SnapshotTaken\{Index:(\d+)`, Say: "takes a snapshot through index $1", About: []string{"index $1"}},
+		{Match: `^SnapshotBegun\{Index:(\d+)`, Say: "receives the first chunk of a snapshot through index $1", About: []string{"index $1"}},
 	}, words.Says...)
 	s.Words = &words
 	build := s.Build
@@ -111,7 +111,7 @@ func withSnapshots(s *harness.Scenario) *harness.Scenario {
 				begun[s.Node] = true
 			case raft.SnapshotTaken:
 				if sum, known := sums[f.Index]; known && sum != f.Sum {
-					same.Violatef("%v takes a snapshot of entries up to %d with checksum %08x, where another has %08x", s.Node, f.Index, f.Sum, sum)
+					same.Violatef("%v takes a snapshot through index %d with checksum %08x, but another member's is %08x", s.Node, f.Index, f.Sum, sum)
 					return
 				}
 				sums[f.Index] = f.Sum
@@ -132,7 +132,7 @@ func withSnapshots(s *harness.Scenario) *harness.Scenario {
 					sums[f.Index] = sum
 				}
 				if sum != sums[f.Index] {
-					same.Violatef("%v has a snapshot of entries up to %d, and after it a state with checksum %08x, not %08x", s.Node, f.Index, sum, sums[f.Index])
+					same.Violatef("%v has a snapshot through index %d, but the resulting state has checksum %08x instead of %08x", s.Node, f.Index, sum, sums[f.Index])
 					return
 				}
 				same.Hold()

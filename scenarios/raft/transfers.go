@@ -13,7 +13,7 @@ import (
 
 // transfers has an operator ask leaders to hand over.
 var transfers = withTransfers(withRare(group.KV("raft/transfer",
-	"Leaders hand over to other members when they are asked to, and lead on if nothing comes of it.",
+	"Leaders transfer leadership on request, and keep leading if the transfer fails.",
 	watched(func(c raft.Config) sim.Node { return raft.NewKV(c) }))))
 
 func withTransfers(s *harness.Scenario) *harness.Scenario {
@@ -60,7 +60,7 @@ func watchHandOvers(r *harness.Run) {
 			handing[s.Node] = false
 		case raft.Appended:
 			if handing[s.Node] {
-				pauses.Violatef("%v hands over, and appends entry %d", s.Node, f.Index)
+				pauses.Violatef("%v appends entry %d during a leadership transfer", s.Node, f.Index)
 			}
 		}
 	})
@@ -70,7 +70,7 @@ func watchHandOvers(r *harness.Run) {
 		}
 		leader := memberAt(r, p.From)
 		upToDate.Check(leader.Match(p.To) == leader.Last(), func() string {
-			return fmt.Sprintf("%v appoints %v, which has acknowledged %d of its %d entries", p.From, p.To, leader.Match(p.To), leader.Last())
+			return fmt.Sprintf("%v transfers leadership to %v, which has acknowledged only %d of its %d entries", p.From, p.To, leader.Match(p.To), leader.Last())
 		})
 	})
 }

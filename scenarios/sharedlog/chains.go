@@ -66,11 +66,11 @@ func (c *chains) checkReport(node sim.NodeID, answer *sharedlog.Response) {
 		}
 		end = max(end, c.trimmed)
 		c.reports.Check(report.Next >= end, func() string {
-			return fmt.Sprintf("%v says that its log ends before %d, and has written or trimmed all before %d", node, report.Next, end)
+			return fmt.Sprintf("%v reports that its log ends before %d, but has written or trimmed everything before %d", node, report.Next, end)
 		})
 	case *sharedlog.Contents:
 		if report.First < c.trimmed {
-			c.reports.Violatef("%v hands over %v, and the log is trimmed below %d", node, report, c.trimmed)
+			c.reports.Violatef("%v hands over %v, but the log is trimmed below %d", node, report, c.trimmed)
 			return
 		}
 		for at := report.First; at <= c.written; at++ {

@@ -143,13 +143,13 @@ func (k *check) follow(p *sim.Proc, log sharedlog.Log) {
 // checkTraceless checks an entry that its writer knows not to be appended, whether a reader finds it before or after that.
 func (k *check) checkTraceless(said string) {
 	at := k.seen[said]
-	k.traceless.Check(at == 0, func() string { return fmt.Sprintf("%s was refused, and is at %d", said, at) })
+	k.traceless.Check(at == 0, func() string { return fmt.Sprintf("%s was rejected, but is at %d", said, at) })
 }
 
 // checkTrimmed checks a node's belief that a position is trimmed, and that the log begins at first.
 func (k *check) checkTrimmed(id sim.NodeID, at, first sharedlog.Position) {
 	k.asked.Check(at < first && first <= k.trimming, func() string {
-		return fmt.Sprintf("%v takes %d for trimmed and the log to begin at %d; trims were asked for below %d", id, at, first, k.trimming)
+		return fmt.Sprintf("%v reports %d as trimmed and the log as beginning at %d, but trims were requested only below %d", id, at, first, k.trimming)
 	})
 }
 
@@ -183,14 +183,14 @@ func (k *check) appended(at, wanted sharedlog.Position, said string) {
 	k.log.Acknowledge(uint64(at), said)
 	k.acked = max(k.acked, at)
 	if wanted > 0 {
-		k.exact.Check(at == wanted, func() string { return fmt.Sprintf("%s is at %d, and not at %d", said, at, wanted) })
+		k.exact.Check(at == wanted, func() string { return fmt.Sprintf("%s is at %d instead of %d", said, at, wanted) })
 	}
 }
 
 // isEnd takes in where somebody was told that the log ends, and what had been appended when they asked.
 func (k *check) isEnd(end, acked sharedlog.Position) {
 	k.behind.Check(end > acked, func() string {
-		return fmt.Sprintf("the log is said to end before %d, and %d was appended before", end, acked)
+		return fmt.Sprintf("the log is reported to end before %d, but %d was already appended", end, acked)
 	})
 }
 
@@ -203,6 +203,6 @@ func (k *check) tells(at sharedlog.Position, said string) {
 		return
 	}
 	k.holes.Check(before == said || !isHole(before) && !isHole(said), func() string {
-		return fmt.Sprintf("somebody was told that %d is %s, and now it is %s", at, before, said)
+		return fmt.Sprintf("a client was told that %d is %s, but now it is %s", at, before, said)
 	})
 }

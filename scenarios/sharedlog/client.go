@@ -58,7 +58,7 @@ func (k *check) clients(open func(p *sim.Proc) sharedlog.Log, l limits) {
 		Waiting: func() string {
 			var text []string
 			for _, id := range k.readers {
-				text = append(text, fmt.Sprintf("%s waits for %d, and %d was appended", id, k.next[id], k.acked))
+				text = append(text, fmt.Sprintf("%s waits for %d, although %d was appended", id, k.next[id], k.acked))
 			}
 			return strings.Join(text, "; ")
 		},
@@ -220,7 +220,7 @@ func (k *check) read(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Posit
 	}
 	if end(op, err, e) {
 		k.kept.Check(at >= trimmed, func() string {
-			return fmt.Sprintf("%d was read by who has trimmed all below %d", at, trimmed)
+			return fmt.Sprintf("%d was read by a client that had trimmed everything below %d", at, trimmed)
 		})
 		said := k.text(at, e)
 		k.tells(at, said)

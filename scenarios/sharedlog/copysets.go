@@ -13,12 +13,12 @@ import (
 var copysets = &harness.Scenario{
 	Name:  "sharedlog/copysets",
 	Words: words,
-	Doc:   "A log whose sequencer stores each entry on any few of many nodes: the next one decides what it has left, and ends its epoch with a bridge.",
+	Doc:   "A log whose sequencer stores each entry on a copyset; its successor recovers the tail and ends the epoch with a bridge.",
 	Space: copysetSpace(),
 	Tail:  8 * time.Second,
 	Fits: func(p nemesis.Plan) error {
 		if p.Nodes < fewestWithCopysets {
-			return fmt.Errorf("nodes: there must be %d or more, not %d: one for the projection, %d sequencers, three for storage, and %d readers",
+			return fmt.Errorf("nodes: at least %d are required, not %d: one for the projection, %d sequencers, three for storage, and %d readers",
 				fewestWithCopysets, p.Nodes, sequencers, followers)
 		}
 		return argsFit(p)
@@ -96,11 +96,11 @@ func watchCopysets(r *harness.Run) {
 		switch f := s.Payload.(type) {
 		case sharedlog.Stored:
 			over.Check(f.Epoch >= sealed[s.Node], func() string {
-				return fmt.Sprintf("%s stores %d in epoch %d, and has sealed those before %d", s.Node, f.At, f.Epoch, sealed[s.Node])
+				return fmt.Sprintf("%s stores %d in epoch %d after sealing the epochs before %d", s.Node, f.At, f.Epoch, sealed[s.Node])
 			})
 			held := copies[place{s.Node, f.At}]
 			newer.Check(f.Epoch > held, func() string {
-				return fmt.Sprintf("%s has %d of epoch %d, and puts that of epoch %d in its place", s.Node, f.At, held, f.Epoch)
+				return fmt.Sprintf("%s has %d from epoch %d, but overwrites it with the copy from epoch %d", s.Node, f.At, held, f.Epoch)
 			})
 			copies[place{s.Node, f.At}] = f.Epoch
 			if f.Entry.Filled() {
@@ -113,7 +113,7 @@ func watchCopysets(r *harness.Run) {
 			}
 			for _, b := range bridges {
 				void.Check(b.Epoch <= first || b.Epoch > f.Epoch || f.At < b.Bridge, func() string {
-					return fmt.Sprintf("%v of epoch %d is stored at %d, and epoch %d has begun behind %d", f.Entry, first, f.At, b.Epoch, b.Bridge)
+					return fmt.Sprintf("%v of epoch %d is stored at %d, but epoch %d began after %d", f.Entry, first, f.At, b.Epoch, b.Bridge)
 				})
 			}
 		case sharedlog.EpochSealed:
@@ -121,7 +121,7 @@ func watchCopysets(r *harness.Run) {
 		case sharedlog.Recovered:
 			if sealed[s.Node] > 0 {
 				remembers.Check(f.Sealed >= sealed[s.Node], func() string {
-					return fmt.Sprintf("%s has sealed the epochs before %d, and had sealed those before %d", s.Node, f.Sealed, sealed[s.Node])
+					return fmt.Sprintf("%s has sealed the epochs before %d, but had already sealed those before %d", s.Node, f.Sealed, sealed[s.Node])
 				})
 			}
 			sealed[s.Node] = f.Sealed
@@ -130,7 +130,7 @@ func watchCopysets(r *harness.Run) {
 		case sharedlog.Recovery:
 			// One that is slow may say so after the next one.
 			forward.Check((f.Epoch > latest.Epoch) == (f.Bridge > latest.Bridge), func() string {
-				return fmt.Sprintf("epoch %d begins behind %d, and epoch %d behind %d", f.Epoch, f.Bridge, latest.Epoch, latest.Bridge)
+				return fmt.Sprintf("epoch %d begins after %d, but epoch %d begins after %d", f.Epoch, f.Bridge, latest.Epoch, latest.Bridge)
 			})
 			if f.Epoch > latest.Epoch {
 				latest = f

@@ -17,7 +17,7 @@ func Scenarios() []*harness.Scenario { return []*harness.Scenario{corfu, copyset
 var corfu = &harness.Scenario{
 	Name:   "sharedlog/corfu",
 	Words:  words,
-	Doc:    "A log whose clients write to storage nodes themselves: holes are filled, epochs are sealed, and nothing that was appended is lost.",
+	Doc:    "A CORFU log whose clients write directly to storage nodes: holes are filled, epochs are sealed, and no append is lost.",
 	Space:  withExtremes(space("sharedlog/corfu")),
 	Tail:   8 * time.Second,
 	Fits:   fits,
@@ -38,7 +38,7 @@ func floors(read int64) []harness.Floor {
 var skippedHoles = &harness.Scenario{
 	Name:    "sharedlog/skipped-holes",
 	Words:   words,
-	Doc:     "A demonstration: readers that go on past a hole without filling it miss what its writer still writes.",
+	Doc:     "A demonstration: readers that skip a hole without filling it miss the entry that its writer stores later.",
 	Anomaly: `always "` + holesStay + `"`,
 	Space:   space("sharedlog/skipped-holes"),
 	Tail:    8 * time.Second,
@@ -55,7 +55,7 @@ const fewest = 3 + followers
 
 func fits(p nemesis.Plan) error {
 	if p.Nodes < fewest {
-		return fmt.Errorf("nodes: there must be %d or more, not %d: one for the projection, two for storage, and %d readers",
+		return fmt.Errorf("nodes: at least %d are required, not %d: one for the projection, two for storage, and %d readers",
 			fewest, p.Nodes, followers)
 	}
 	return argsFit(p)

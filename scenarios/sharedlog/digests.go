@@ -73,7 +73,7 @@ func (d *digests) recordTrim(node sim.NodeID, before sharedlog.Position) {
 
 func (d *digests) checkDigest(node sim.NodeID, epoch sharedlog.Epoch, digest *sharedlog.Digest, owed sharedlog.Known) {
 	if digest.Released < owed.Released || digest.Ended < owed.Ended {
-		d.complete.Violatef("%v sends %v, and has trimmed below %d, with the bridge of epoch %d", node, digest, owed.Released, owed.Ended)
+		d.complete.Violatef("%v sends %v, but has trimmed below %d, with the bridge of epoch %d", node, digest, owed.Released, owed.Ended)
 		return
 	}
 	for at := digest.Released; at < sharedlog.Position(len(d.copies[node])); at++ {

@@ -68,7 +68,7 @@ func (k *check) watchCopyCounts(config sharedlog.CopysetConfig) {
 	k.afterTrim = func(before sharedlog.Position) {
 		asked := slices.DeleteFunc(slices.Clone(config.Storage), func(id sim.NodeID) bool { return digests.trimmed[id] < before })
 		trims.Check(len(asked) >= config.Copies, func() string {
-			return fmt.Sprintf("a trim below %d succeeds, and only %v have acknowledged it; it takes %d", before, asked, config.Copies)
+			return fmt.Sprintf("a trim below %d succeeds with acknowledgments from only %v; %d are required", before, asked, config.Copies)
 		})
 	}
 }
@@ -104,9 +104,9 @@ func (c *copyCounts) checkRecovery(sequencer sim.NodeID, epoch sharedlog.Epoch) 
 	meetsEveryCopyset := len(c.config.Storage) - c.config.Copies + 1
 	switch sealed, bridged := c.sealed[epoch], c.bridged[epoch]; {
 	case len(sealed) < meetsEveryCopyset:
-		c.recovery.Violatef("%v begins epoch %d with digests from %v only; it takes %d", sequencer, epoch, sealed, meetsEveryCopyset)
+		c.recovery.Violatef("%v begins epoch %d with digests from only %v; %d are required", sequencer, epoch, sealed, meetsEveryCopyset)
 	case len(bridged) < c.config.Copies:
-		c.recovery.Violatef("%v begins epoch %d with its bridge on %v only; it takes %d", sequencer, epoch, bridged, c.config.Copies)
+		c.recovery.Violatef("%v begins epoch %d with its bridge on only %v; %d are required", sequencer, epoch, bridged, c.config.Copies)
 	default:
 		c.recovery.Hold()
 	}
@@ -116,7 +116,7 @@ func (c *copyCounts) checkRecovery(sequencer sim.NodeID, epoch sharedlog.Epoch) 
 func (c *copyCounts) checkReleased(sequencer sim.NodeID, end sharedlog.Position) {
 	for ; c.released < end; c.released++ {
 		if on := c.holders[c.released]; len(on) < c.config.Copies {
-			c.copied.Violatef("%v releases position %d, which only %v have acknowledged; it takes %d",
+			c.copied.Violatef("%v releases position %d with acknowledgments from only %v; %d are required",
 				sequencer, c.released, on, c.config.Copies)
 			return
 		}

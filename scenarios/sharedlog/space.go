@@ -91,7 +91,7 @@ func anyWrong(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 }
 
 func argsFit(p nemesis.Plan) error {
-	return harness.ArgsAre(p, "a number from 1 to 100000, or a way to be refused", func(op nemesis.Op) bool {
+	return harness.ArgsAre(p, "a number from 1 to 100000, or a kind of invalid request", func(op nemesis.Op) bool {
 		switch op.Kind {
 		case "tail", "trim-tail":
 			return true

@@ -43,11 +43,11 @@ func watchStorage(r *harness.Run) {
 		switch f := s.Payload.(type) {
 		case sharedlog.Stored:
 			over.Check(f.Epoch > n.sealed, func() string {
-				return fmt.Sprintf("%s writes %d in epoch %d, and has sealed %d", s.Node, f.At, f.Epoch, n.sealed)
+				return fmt.Sprintf("%s writes %d in epoch %d after sealing epoch %d", s.Node, f.At, f.Epoch, n.sealed)
 			})
 			held, twice := n.entries[f.At]
 			once.Check(!twice, func() string {
-				return fmt.Sprintf("%s writes %d as %x, and had it as %x", s.Node, f.At, f.Entry.ID, held)
+				return fmt.Sprintf("%s overwrites %d with %x; it held %x", s.Node, f.At, f.Entry.ID, held)
 			})
 			if n.entries[f.At] = f.Entry.ID; f.Entry.Filled() {
 				filled.Hold()
@@ -63,7 +63,7 @@ func watchStorage(r *harness.Run) {
 		case sharedlog.Recovered:
 			if n.sealed > 0 {
 				remembers.Check(f.Sealed >= n.sealed, func() string {
-					return fmt.Sprintf("%s has sealed epoch %d, and had sealed %d", s.Node, f.Sealed, n.sealed)
+					return fmt.Sprintf("%s has sealed epoch %d, but had already sealed %d", s.Node, f.Sealed, n.sealed)
 				})
 			}
 			n.sealed = f.Sealed
@@ -75,7 +75,7 @@ func watchStorage(r *harness.Run) {
 			refused.Hold()
 		case sharedlog.Replaced:
 			one.Check(f.Epoch > n.copied, func() string {
-				return fmt.Sprintf("%s has taken contents for the epoch after %d already", s.Node, f.Epoch)
+				return fmt.Sprintf("%s has already copied contents for the epoch after %d", s.Node, f.Epoch)
 			})
 			n.copied, n.attempt = f.Epoch, f.Attempt
 			clear(n.entries)

@@ -22,7 +22,7 @@ import (
 
 var cost = &measure.Study{
 	Name: "consensus/cost",
-	Doc:  "What an operation costs in each protocol, and how long there is no service after a crash of the leader.",
+	Doc:  "The cost of an operation in each protocol, and the downtime after a leader crash.",
 	Long: `One client writes to a key-value store on each protocol, one operation after the other. Each message takes a millisecond, and disks
 take no time. Messages are those between members, beyond what an idle group sends. Delays are the messages that an operation waits for,
 one after the other, with the request and the answer.
@@ -39,7 +39,7 @@ func newCost(f *pflag.FlagSet) func() (*measure.Design, error) {
 	trials := f.Int("trials", 100, "how many `crashes` are measured for each seed")
 	return func() (*measure.Design, error) {
 		if *trials < 1 || *trials > 10_000 {
-			return nil, fmt.Errorf("--trials: %d cannot be measured; write 1 to 10000", *trials)
+			return nil, fmt.Errorf("--trials: %d is out of range; use 1 to 10000", *trials)
 		}
 		d := &measure.Design{
 			Labels: []string{"protocol", "members"},
@@ -47,12 +47,12 @@ func newCost(f *pflag.FlagSet) func() (*measure.Design, error) {
 				{Name: "messages", Digits: 1}, {Name: "delays", Digits: 1}, {Name: "lost", Digits: 1},
 				{Name: "down p50", Unit: "ms"}, {Name: "down p99", Unit: "ms"},
 			},
-			Plot: measure.Plot{Title: "Messages for an operation", X: "members", Y: "messages between members"},
+			Plot: measure.Plot{Title: "Messages per operation", X: "members", Y: "messages between members"},
 		}
 		for _, p := range consensus.Protocols() {
 			for _, n := range *members {
 				if n < 3 || n > 25 {
-					return nil, fmt.Errorf("--members: %d is no size of a group here; write 3 to 25", n)
+					return nil, fmt.Errorf("--members: %d is out of range; use 3 to 25", n)
 				}
 				d.Cases = append(d.Cases, measure.Case{
 					Words: []string{p.Name, strconv.Itoa(n)}, Series: p.Name, X: float64(n), Published: published(p.Name, n),

@@ -15,7 +15,7 @@ import (
 
 var balance = &measure.Study{
 	Name: "dynamo/balance",
-	Doc:  "How evenly a ring spreads keys over nodes, by the number of virtual nodes, and how many move when a node joins.",
+	Doc:  "How evenly a ring spreads keys, by number of virtual nodes, and how many keys move when a node joins.",
 	Long: `Nodes have their virtual nodes at random places of a ring, and own the keys before them (DeCandia et al., "Dynamo: Amazon's Highly
 Available Key-value Store", SOSP 2007, section 6.2). Each seed is another ring. Measured are:
 
@@ -38,11 +38,11 @@ func newBalance(f *pflag.FlagSet) func() (*measure.Design, error) {
 	return func() (*measure.Design, error) {
 		switch {
 		case *n < 1 || *n > 20:
-			return nil, fmt.Errorf("--n: a key cannot have %d owners here; write 1 to 20", *n)
+			return nil, fmt.Errorf("--n: %d is out of range; use 1 to 20", *n)
 		case *partitions < 1 || *partitions > 1_000_000:
-			return nil, fmt.Errorf("--partitions: %d is out of range; write 1 to 1000000", *partitions)
+			return nil, fmt.Errorf("--partitions: %d is out of range; use 1 to 1000000", *partitions)
 		case *keys < 1 || *keys > 100_000_000:
-			return nil, fmt.Errorf("--keys: %d is out of range; write 1 to 100000000", *keys)
+			return nil, fmt.Errorf("--keys: %d is out of range; use 1 to 100000000", *keys)
 		}
 		d := &measure.Design{
 			Labels: []string{"nodes", "virtual"},
@@ -50,15 +50,15 @@ func newBalance(f *pflag.FlagSet) func() (*measure.Design, error) {
 				{Name: "busiest", Unit: "%"}, {Name: "idlest", Unit: "%"}, {Name: "deviation", Unit: "%", Digits: 1},
 				{Name: "moves", Unit: "%", Digits: 2}, {Name: "theory", Unit: "%", Digits: 2},
 			},
-			Plot: measure.Plot{Title: "Load over the nodes of a ring", X: "virtual nodes for each node", Y: "standard deviation, % of the mean", Column: 2, LogX: true},
+			Plot: measure.Plot{Title: "Load per node of a ring", X: "virtual nodes for each node", Y: "standard deviation, % of the mean", Column: 2, LogX: true},
 		}
 		for _, size := range *nodes {
 			if size < *n || size > 1000 {
-				return nil, fmt.Errorf("--nodes: %d cannot be a ring where a key has %d owners; write %d to 1000", size, *n, *n)
+				return nil, fmt.Errorf("--nodes: %d is out of range for %d owners per key; use %d to 1000", size, *n, *n)
 			}
 			for _, t := range *tokens {
 				if t < 1 || t > 1000 {
-					return nil, fmt.Errorf("--tokens: a node cannot have %d virtual nodes here; write 1 to 1000", t)
+					return nil, fmt.Errorf("--tokens: %d is out of range; use 1 to 1000", t)
 				}
 				shape := dynamo.Shape{N: *n, Partitions: *partitions, Tokens: t}
 				d.Cases = append(d.Cases, measure.Case{

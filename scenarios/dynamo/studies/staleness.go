@@ -15,7 +15,7 @@ import (
 
 var staleness = &measure.Study{
 	Name: "dynamo/staleness",
-	Doc:  "How many reads miss the latest write, by the time since its answer, N, R and W.",
+	Doc:  "The share of stale reads, by N, R, W and the time since the write was acknowledged.",
 	Long: `A client writes to a quorum store of N owners, which waits for W of them. Some time after the answer another client reads, and the
 store waits for R owners. The table has the percentage of reads that find the write, and the time after which 99.9 % do (Bailis et
 al., "Probabilistically Bounded Staleness for Practical Partial Quorums", PVLDB 2012).
@@ -44,11 +44,11 @@ func newStaleness(f *pflag.FlagSet) func() (*measure.Design, error) {
 	return func() (*measure.Design, error) {
 		switch {
 		case *n < 1 || *n > 20:
-			return nil, fmt.Errorf("--n: a key cannot have %d owners here; write 1 to 20", *n)
+			return nil, fmt.Errorf("--n: %d is out of range; use 1 to 20", *n)
 		case *writes < 1000 || *writes > 1_000_000:
-			return nil, fmt.Errorf("--writes: %d cannot be measured; write 1000 to 1000000", *writes)
+			return nil, fmt.Errorf("--writes: %d is out of range; use 1000 to 1000000", *writes)
 		case len(*chosen) == 0:
-			return nil, fmt.Errorf("--profile: write one or more of %s", strings.Join(names, ", "))
+			return nil, fmt.Errorf("--profile: name one or more of %s", strings.Join(names, ", "))
 		}
 		for _, waits := range []struct {
 			flag   string
@@ -56,19 +56,19 @@ func newStaleness(f *pflag.FlagSet) func() (*measure.Design, error) {
 		}{{"r", *rs}, {"w", *ws}} {
 			for _, k := range waits.owners {
 				if k < 1 || k > *n {
-					return nil, fmt.Errorf("--%s: nobody can wait for %d of %d owners; write 1 to %d", waits.flag, k, *n, *n)
+					return nil, fmt.Errorf("--%s: cannot wait for %d of %d owners; use 1 to %d", waits.flag, k, *n, *n)
 				}
 			}
 		}
 		d := &measure.Design{
 			Labels: []string{"latencies", "N", "R", "W", "by"},
-			Plot: measure.Plot{Title: "Reads that find the latest write", X: "time since the answer to the write, ms", Y: "share of the reads",
+			Plot: measure.Plot{Title: "Reads that return the latest write", X: "time since the answer to the write, ms", Y: "share of the reads",
 				Times: stalenessTimes(), LogX: true},
-			Notes: []string{"Draws from the distributions as the paper has published them do not quite give the paper's own figures."},
+			Notes: []string{"Sampling the paper's published distributions does not exactly reproduce the paper's figures."},
 		}
 		for _, t := range *after {
 			if t < 0 || t > time.Minute {
-				return nil, fmt.Errorf("--after: %v is out of range; write 0s to 1m", t)
+				return nil, fmt.Errorf("--after: %v is out of range; use 0s to 1m", t)
 			}
 			d.Columns = append(d.Columns, measure.Column{Name: "after " + t.String(), Unit: "%", Digits: 2})
 		}
@@ -76,7 +76,7 @@ func newStaleness(f *pflag.FlagSet) func() (*measure.Design, error) {
 		for _, name := range *chosen {
 			i := slices.Index(names, name)
 			if i < 0 {
-				return nil, fmt.Errorf("--profile: there is no %q, but %s", name, strings.Join(names, ", "))
+				return nil, fmt.Errorf("--profile: unknown profile %q; choose from %s", name, strings.Join(names, ", "))
 			}
 			for _, r := range *rs {
 				for _, w := range *ws {

@@ -75,21 +75,21 @@ func TestWhoJoinsTakesItsShare(t *testing.T) {
 func TestDynamoStudiesRefuse(t *testing.T) {
 	for study, refusals := range map[string]map[string]string{
 		"dynamo/staleness": {
-			"--profile LNKD":     `--profile: there is no "LNKD", but LNKD-SSD, LNKD-DISK, YMMR, WAN`,
-			"--profile=":         "--profile: write one or more of LNKD-SSD, LNKD-DISK, YMMR, WAN",
-			"--n 21":             "--n: a key cannot have 21 owners here; write 1 to 20",
-			"--r 1,4":            "--r: nobody can wait for 4 of 3 owners; write 1 to 3",
-			"--w 0":              "--w: nobody can wait for 0 of 3 owners; write 1 to 3",
-			"--after 1ms,2m":     "--after: 2m0s is out of range; write 0s to 1m",
-			"--writes 999":       "--writes: 999 cannot be measured; write 1000 to 1000000",
-			"--n 2 --r 1 --w 3 ": "--w: nobody can wait for 3 of 2 owners; write 1 to 2",
+			"--profile LNKD":     `--profile: unknown profile "LNKD"; choose from LNKD-SSD, LNKD-DISK, YMMR, WAN`,
+			"--profile=":         "--profile: name one or more of LNKD-SSD, LNKD-DISK, YMMR, WAN",
+			"--n 21":             "--n: 21 is out of range; use 1 to 20",
+			"--r 1,4":            "--r: cannot wait for 4 of 3 owners; use 1 to 3",
+			"--w 0":              "--w: cannot wait for 0 of 3 owners; use 1 to 3",
+			"--after 1ms,2m":     "--after: 2m0s is out of range; use 0s to 1m",
+			"--writes 999":       "--writes: 999 is out of range; use 1000 to 1000000",
+			"--n 2 --r 1 --w 3 ": "--w: cannot wait for 3 of 2 owners; use 1 to 2",
 		},
 		"dynamo/balance": {
-			"--n 0":          "--n: a key cannot have 0 owners here; write 1 to 20",
-			"--nodes 10,2":   "--nodes: 2 cannot be a ring where a key has 3 owners; write 3 to 1000",
-			"--tokens 0":     "--tokens: a node cannot have 0 virtual nodes here; write 1 to 1000",
-			"--partitions 0": "--partitions: 0 is out of range; write 1 to 1000000",
-			"--keys 0":       "--keys: 0 is out of range; write 1 to 100000000",
+			"--n 0":          "--n: 0 is out of range; use 1 to 20",
+			"--nodes 10,2":   "--nodes: 2 is out of range for 3 owners per key; use 3 to 1000",
+			"--tokens 0":     "--tokens: 0 is out of range; use 1 to 1000",
+			"--partitions 0": "--partitions: 0 is out of range; use 1 to 1000000",
+			"--keys 0":       "--keys: 0 is out of range; use 1 to 100000000",
 		},
 	} {
 		for flags, want := range refusals {

@@ -25,7 +25,7 @@ const mostSites = 1_000_000
 
 var gossipEpidemic = &measure.Study{
 	Name: "gossip/epidemic",
-	Doc:  "One rumor among many sites: how many never hear of it, and what that costs.",
+	Doc:  "One rumor among many sites: the share of sites that never hear it, and the traffic.",
 	Long: `One rumor begins at one of many sites, which pass it on in synchronous cycles until all have lost interest (Demers et al.,
 "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987, section 1.4). Measured are
 
@@ -63,17 +63,17 @@ rumor begins sends it to all others once.`,
 			loss := sim.PPM(math.Round(*lost * 10_000))
 			switch {
 			case loss < 0 || loss > 90*10_000:
-				return nil, fmt.Errorf("--loss: %v%% of the messages cannot be lost; write 0 to 90", *lost)
+				return nil, fmt.Errorf("--loss: %v%% is out of range; use 0 to 90", *lost)
 			case *blind && *feedback:
-				return nil, errors.New("--blind and --feedback contradict each other: the one counts all contacts, the other those in vain")
+				return nil, errors.New("--blind and --feedback are mutually exclusive: one counts all contacts, the other only unnecessary ones")
 			case *coin && *counter:
-				return nil, errors.New("--coin and --counter contradict each other: the one is about chance, the other about a number")
+				return nil, errors.New("--coin and --counter are mutually exclusive: one loses interest at random, the other after a fixed count")
 			case *limit < 0 || *limit >= *sites:
-				return nil, fmt.Errorf("--limit: %d contacts in a cycle; write a number from 0 to one less than there are sites", *limit)
+				return nil, fmt.Errorf("--limit: %d contacts per cycle is out of range; use 0 to the number of sites minus one", *limit)
 			case *hunt < 0 || *hunt >= *sites:
-				return nil, fmt.Errorf("--hunt: %d partners are more than there are others; write a number from 0 to %d", *hunt, *sites-1)
+				return nil, fmt.Errorf("--hunt: %d exceeds the number of other sites; use 0 to %d", *hunt, *sites-1)
 			case *hunt > 0 && *limit == 0:
-				return nil, errors.New("--hunt without --limit: nobody is refused")
+				return nil, errors.New("--hunt requires --limit: without a limit no contact is refused")
 			}
 			base := gossip.RumorConfig{Blind: *blind, Coin: *coin, Limit: *limit, Hunt: *hunt, Cycle: gossipCycle, Aligned: true}
 			err := setVariant(&base, *variant)
@@ -106,7 +106,7 @@ rumor begins sends it to all others once.`,
 			}
 			for _, k := range *k {
 				if k < 1 {
-					return nil, fmt.Errorf("--k: interest is lost after one contact or more, not %d", k)
+					return nil, fmt.Errorf("--k: must be at least 1, not %d", k)
 				}
 				base.K = k
 				one := add(strconv.Itoa(k), *variant, base)
@@ -142,7 +142,7 @@ var demersTables = map[demersVariant][][]float64{
 
 var gossipRounds = &measure.Study{
 	Name: "gossip/rounds",
-	Doc:  "How many rounds it takes until all sites know a rumor, as their number grows.",
+	Doc:  "The rounds needed for a rumor to reach all sites, by number of sites.",
 	Long: `One rumor that nobody loses interest in, in synchronous rounds, until all sites know it. By push alone it takes
 log2 n + ln n + O(1) rounds (Pittel, "On Spreading a Rumor", 1987); by push and pull log3 n + O(log log n), and few messages
 that tell it (Karp et al., "Randomized Rumor Spreading", FOCS 2000).`,
@@ -155,7 +155,7 @@ that tell it (Karp et al., "Randomized Rumor Spreading", FOCS 2000).`,
 			d := &measure.Design{
 				Labels:  []string{"variant", "nodes"},
 				Columns: []measure.Column{{Name: "rounds", Digits: 2}, {Name: "told", Unit: "per node", Digits: 2}, {Name: "messages", Unit: "per node", Digits: 2}},
-				Plot: measure.Plot{Title: "Rounds until all know", X: "nodes", Y: "rounds", LogX: true, Laws: []measure.Law{
+				Plot: measure.Plot{Title: "Rounds to reach all sites", X: "nodes", Y: "rounds", LogX: true, Laws: []measure.Law{
 					{Name: "log2 n + ln n", At: func(n float64) float64 { return math.Log2(n) + math.Log(n) }},
 					{Name: "log3 n", At: func(n float64) float64 { return math.Log(n) / math.Log(3) }},
 				}},
@@ -182,7 +182,7 @@ that tell it (Karp et al., "Randomized Rumor Spreading", FOCS 2000).`,
 
 var gossipSpatial = &measure.Study{
 	Name: "gossip/spatial",
-	Doc:  "What a preference for near partners spares the links in the middle.",
+	Doc:  "How much a preference for nearby partners reduces traffic on central links.",
 	Long: `Sites on a line, each of which contacts one other in each cycle, push and pull, until all know a rumor. A partner at distance
 d has a weight of d^-a. Measured is how many of a cycle's contacts cross the link in the middle of the line, and the
 average link, and how long it takes (Demers et al. 1987, section 3). With a uniform choice the middle link has half of all
@@ -195,11 +195,11 @@ contacts; with a = 2 it has of the order of log n, and the time is still polylog
 			d := &measure.Design{
 				Labels:  []string{"exponent", "sites"},
 				Columns: []measure.Column{{Name: "middle link", Unit: "contacts per cycle", Digits: 2}, {Name: "average link", Digits: 2}, {Name: "t_last", Unit: "cycles", Digits: 2}},
-				Plot:    measure.Plot{Title: "Traffic over the link in the middle", X: "sites", Y: "contacts per cycle", LogX: true, LogY: true},
+				Plot:    measure.Plot{Title: "Traffic on the central link", X: "sites", Y: "contacts per cycle", LogX: true, LogY: true},
 			}
 			for _, a := range *exponents {
 				if a < 0 || a > 4 {
-					return nil, fmt.Errorf("--exponent: %d is none from 0 to 4", a)
+					return nil, fmt.Errorf("--exponent: %d is out of range; use 0 to 4", a)
 				}
 				for _, n := range *sites {
 					if err := checkSites(n); err != nil {
@@ -229,7 +229,7 @@ func setVariant(c *gossip.RumorConfig, name string) error {
 	case "pushpull":
 		c.Push, c.Pull = true, true
 	default:
-		return fmt.Errorf("--variant: %q is none of push, pull and pushpull", name)
+		return fmt.Errorf("--variant: unknown variant %q; choose from push, pull and pushpull", name)
 	}
 	return nil
 }
@@ -260,7 +260,7 @@ func newTopologyFlag(f *pflag.FlagSet) func(sites int) (gossip.Topology, error) 
 		case n == 1 && 0 <= a && a <= 4:
 			return gossip.NewSpatial(sites, a), nil
 		}
-		return nil, fmt.Errorf("--topology: %q is none of uniform, ring, grid and spatial:A with A from 0 to 4", *name)
+		return nil, fmt.Errorf("--topology: unknown topology %q; choose from uniform, ring, grid and spatial:A with A from 0 to 4", *name)
 	}
 }
 

@@ -105,18 +105,18 @@ func TestRumorStudiesRefuse(t *testing.T) {
 		want  string
 	}{
 		{"gossip/epidemic", []string{"--sites", "0"}, "0 sites; a rumor needs 2 to 1000000"},
-		{"gossip/epidemic", []string{"--k", "0"}, "--k: interest is lost after one contact or more, not 0"},
-		{"gossip/epidemic", []string{"--variant", "shove"}, `--variant: "shove" is none of push, pull and pushpull`},
-		{"gossip/epidemic", []string{"--blind", "--feedback"}, "--blind and --feedback contradict each other: the one counts all contacts, the other those in vain"},
-		{"gossip/epidemic", []string{"--coin", "--counter"}, "--coin and --counter contradict each other: the one is about chance, the other about a number"},
-		{"gossip/epidemic", []string{"--sites", "10", "--limit", "10"}, "--limit: 10 contacts in a cycle; write a number from 0 to one less than there are sites"},
-		{"gossip/epidemic", []string{"--sites", "10", "--limit", "1", "--hunt", "10"}, "--hunt: 10 partners are more than there are others; write a number from 0 to 9"},
-		{"gossip/epidemic", []string{"--hunt", "1"}, "--hunt without --limit: nobody is refused"},
-		{"gossip/epidemic", []string{"--loss", "91"}, "--loss: 91% of the messages cannot be lost; write 0 to 90"},
-		{"gossip/epidemic", []string{"--topology", "star"}, `--topology: "star" is none of uniform, ring, grid and spatial:A with A from 0 to 4`},
+		{"gossip/epidemic", []string{"--k", "0"}, "--k: must be at least 1, not 0"},
+		{"gossip/epidemic", []string{"--variant", "shove"}, `--variant: unknown variant "shove"; choose from push, pull and pushpull`},
+		{"gossip/epidemic", []string{"--blind", "--feedback"}, "--blind and --feedback are mutually exclusive: one counts all contacts, the other only unnecessary ones"},
+		{"gossip/epidemic", []string{"--coin", "--counter"}, "--coin and --counter are mutually exclusive: one loses interest at random, the other after a fixed count"},
+		{"gossip/epidemic", []string{"--sites", "10", "--limit", "10"}, "--limit: 10 contacts per cycle is out of range; use 0 to the number of sites minus one"},
+		{"gossip/epidemic", []string{"--sites", "10", "--limit", "1", "--hunt", "10"}, "--hunt: 10 exceeds the number of other sites; use 0 to 9"},
+		{"gossip/epidemic", []string{"--hunt", "1"}, "--hunt requires --limit: without a limit no contact is refused"},
+		{"gossip/epidemic", []string{"--loss", "91"}, "--loss: 91% is out of range; use 0 to 90"},
+		{"gossip/epidemic", []string{"--topology", "star"}, `--topology: unknown topology "star"; choose from uniform, ring, grid and spatial:A with A from 0 to 4`},
 		{"gossip/rounds", []string{"--nodes", "1"}, "1 sites; a rumor needs 2 to 1000000"},
-		{"gossip/rounds", []string{"--variant", "push,x"}, `--variant: "x" is none of push, pull and pushpull`},
-		{"gossip/spatial", []string{"--exponent", "5"}, "--exponent: 5 is none from 0 to 4"},
+		{"gossip/rounds", []string{"--variant", "push,x"}, `--variant: unknown variant "x"; choose from push, pull and pushpull`},
+		{"gossip/spatial", []string{"--exponent", "5"}, "--exponent: 5 is out of range; use 0 to 4"},
 	} {
 		_, err := all.Design(t, c.study, c.args...)
 		require.EqualError(t, err, c.want, "%v", c.args)

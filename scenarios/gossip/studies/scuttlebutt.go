@@ -18,7 +18,7 @@ import (
 
 var gossipScuttlebutt = &measure.Study{
 	Name:  "gossip/scuttlebutt",
-	Doc:   "Staleness under overload: the orders of Scuttlebutt against precise reconciliation, with and without flow control.",
+	Doc:   "Staleness under overload: Scuttlebutt's orderings against precise reconciliation, with and without flow control.",
 	Seeds: 50,
 	Long: `Sites own maps that all are to know, and gossip once a second in messages that hold a few deltas (van Renesse,
 Dumitriu, Gough and Thomas, "Efficient Reconciliation and Flow Control for Anti-Entropy Protocols", LADIS 2008, sections
@@ -59,11 +59,11 @@ func newScuttlebuttStudy(f *pflag.FlagSet) func() (*measure.Design, error) {
 	return func() (*measure.Design, error) {
 		switch {
 		case p.sites < 2 || p.sites > 1000:
-			return nil, fmt.Errorf("--sites: there are 2 to 1000, not %d", p.sites)
+			return nil, fmt.Errorf("--sites: must be 2 to 1000, not %d", p.sites)
 		case p.keys < 1 || p.keys > 1000:
-			return nil, fmt.Errorf("--keys: a map has 1 to 1000, not %d", p.keys)
+			return nil, fmt.Errorf("--keys: must be 1 to 1000, not %d", p.keys)
 		case p.limit < 1:
-			return nil, fmt.Errorf("--limit: a message holds a delta at least, not %d", p.limit)
+			return nil, fmt.Errorf("--limit: must be at least 1 delta per message, not %d", p.limit)
 		case !(p.rate >= 0.01 && p.rate <= 1000):
 			return nil, fmt.Errorf("--rate: between 0.01 and 1000 per second, not %v", p.rate)
 		case !(p.overload >= 1 && p.overload <= 100):
@@ -86,7 +86,7 @@ func (p scuttlebuttStudy) design() *measure.Design {
 				p.sites, p.keys, p.limit, p.overload, p.rate, scuttlebuttFrom, scuttlebuttUntil),
 			X: "time (s)", Y: "worst staleness (s)",
 		},
-		Notes: []string{"Messages and deltas are those that a site gets per second of the overload."},
+		Notes: []string{"Messages and deltas are counted per receiving site and second of overload."},
 	}
 	for t := 1; t < scuttlebuttEnd; t++ {
 		d.Plot.Times = append(d.Plot.Times, float64(t))

@@ -46,10 +46,10 @@ func TestScuttlebuttParameters(t *testing.T) {
 	for _, c := range []struct {
 		arg, err string
 	}{
-		{"--sites=0", "--sites: there are 2 to 1000, not 0"},
-		{"--sites=1001", "--sites: there are 2 to 1000, not 1001"},
-		{"--keys=0", "--keys: a map has 1 to 1000, not 0"},
-		{"--limit=0", "--limit: a message holds a delta at least, not 0"},
+		{"--sites=0", "--sites: must be 2 to 1000, not 0"},
+		{"--sites=1001", "--sites: must be 2 to 1000, not 1001"},
+		{"--keys=0", "--keys: must be 1 to 1000, not 0"},
+		{"--limit=0", "--limit: must be at least 1 delta per message, not 0"},
 		{"--rate=0", "--rate: between 0.01 and 1000 per second, not 0"},
 		{"--rate=NaN", "--rate: between 0.01 and 1000 per second, not NaN"},
 		{"--overload=0.5", "--overload: between 1 and 100 times as many, not 0.5"},

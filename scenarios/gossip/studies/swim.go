@@ -21,7 +21,7 @@ import (
 
 var gossipSwim = &measure.Study{
 	Name: "gossip/swim",
-	Doc:  "How soon SWIM finds a crash, how often it errs, and what it costs: with Lifeguard and with phi, and without.",
+	Doc:  "SWIM's detection time, false positives and traffic, with and without Lifeguard and phi accrual.",
 	Long: `A group of members who know each other runs for a minute while some of them are paused for stretches, and packets are
 lost; then one that was not paused crashes. Measured are:
 
@@ -82,18 +82,18 @@ func newSwimStudy(f *pflag.FlagSet) func() (*measure.Design, error) {
 		base := swimTrial{members: *members, loss: sim.PPM(math.Round(*loss * 10_000)), latency: *latency, paused: *paused,
 			stretch: *stretch, between: *between, stop: *stop, timeout: *timeout, phi: int64(math.Round(*phi * 1000))}
 		if *loss < 0 || *loss > 90 {
-			return nil, fmt.Errorf("--loss: %v%% of the packets cannot be lost; write 0 to 90", *loss)
+			return nil, fmt.Errorf("--loss: %v%% is out of range; use 0 to 90", *loss)
 		}
 		axis, ok := swimAxes[*over]
 		if !ok {
-			return nil, fmt.Errorf("--over: %q cannot be varied; write paused, loss, latency or members", *over)
+			return nil, fmt.Errorf("--over: cannot vary %q; choose from paused, loss, latency and members", *over)
 		}
 		if f.Changed(*over) {
-			return nil, fmt.Errorf("--%s: it is varied; leave it out, or vary something else with --over", *over)
+			return nil, fmt.Errorf("--%s: the study varies this; omit it, or vary something else with --over", *over)
 		}
 		for _, d := range *detectors {
 			if !slices.Contains(swimDetectors, d) {
-				return nil, fmt.Errorf("--detectors: there is no %q, but %s", d, strings.Join(swimDetectors, ", "))
+				return nil, fmt.Errorf("--detectors: unknown detector %q; choose from %s", d, strings.Join(swimDetectors, ", "))
 			}
 		}
 		if len(*detectors) == 0 {
@@ -130,9 +130,9 @@ var swimAxes = map[string]swimAxis{
 	"loss": {[]float64{0, 1, 2, 5, 10, 20, 30}, func(t *swimTrial, x float64) { t.loss = sim.PPM(x * 10_000) },
 		swimFalse, "lost packets, %", "False positives of SWIM under loss", false},
 	"latency": {[]float64{5, 20, 50, 100, 150, 200}, func(t *swimTrial, x float64) { t.latency = time.Duration(x) * time.Millisecond },
-		swimGivenUp, "mean latency, ms", "Direct pings that SWIM gave up", false},
+		swimGivenUp, "mean latency, ms", "Direct pings that timed out in SWIM", false},
 	"members": {[]float64{16, 32, 64, 128, 256}, func(t *swimTrial, x float64) { t.members = int(x) },
-		swimMessages, "members", "Messages of SWIM per member", true},
+		swimMessages, "members", "SWIM messages per member", true},
 }
 
 func swimDesign(base swimTrial, axis swimAxis, detectors []string) (*measure.Design, error) {
@@ -174,19 +174,19 @@ func swimDesign(base swimTrial, axis swimAxis, detectors []string) (*measure.Des
 func (t *swimTrial) check() error {
 	switch {
 	case t.members < 3 || t.members > 1000:
-		return fmt.Errorf("--members: a group of %d cannot be studied; write 3 to 1000", t.members)
+		return fmt.Errorf("--members: %d is out of range; use 3 to 1000", t.members)
 	case t.paused < 0 || t.paused > t.members-2:
-		return fmt.Errorf("--paused: %d of %d members are too many, as one crashes and one must find out; write 0 to %d", t.paused, t.members, t.members-2)
+		return fmt.Errorf("--paused: %d of %d members is too many, because one crashes and one must detect it; use 0 to %d", t.paused, t.members, t.members-2)
 	case t.latency <= 0 || t.latency > time.Second:
-		return fmt.Errorf("--latency: %v is out of range; write 1us to 1s", t.latency)
+		return fmt.Errorf("--latency: %v is out of range; use 1us to 1s", t.latency)
 	case t.timeout <= 0 || t.timeout > gossip.DefaultSwim().Period*3/4:
-		return fmt.Errorf("--timeout: %v leaves no time for indirect pings; write up to %v", t.timeout, gossip.DefaultSwim().Period*3/4)
+		return fmt.Errorf("--timeout: %v leaves no time for indirect pings; use up to %v", t.timeout, gossip.DefaultSwim().Period*3/4)
 	case t.phi <= 0 || t.phi > 30_000:
-		return fmt.Errorf("--phi: a threshold of %v is out of range; write 0.001 to 30", float64(t.phi)/1000)
+		return fmt.Errorf("--phi: a threshold of %v is out of range; use 0.001 to 30", float64(t.phi)/1000)
 	case t.stretch <= 0 || t.stretch > swimMinute:
-		return fmt.Errorf("--stretch: a pause of %v is out of range; write up to %v", t.stretch, swimMinute)
+		return fmt.Errorf("--stretch: a pause of %v is out of range; use up to %v", t.stretch, swimMinute)
 	case t.between <= 0 || t.between > swimMinute:
-		return fmt.Errorf("--between: %v between pauses is out of range; write up to %v", t.between, swimMinute)
+		return fmt.Errorf("--between: %v between pauses is out of range; use up to %v", t.between, swimMinute)
 	}
 	return nil
 }

@@ -85,13 +85,13 @@ func TestPhiFollowsTheNetwork(t *testing.T) {
 
 func TestSwimStudyRefuses(t *testing.T) {
 	for flags, want := range map[string]string{
-		"--members 2":                          "--members: a group of 2",
-		"--over loss --members 16 --paused 15": "--paused: 15 of 16 members are too many",
-		"--paused 3":                           "--paused: it is varied",
-		"--over members --members 10":          "--members: it is varied",
+		"--members 2":                          "--members: 2 is out of range",
+		"--over loss --members 16 --paused 15": "--paused: 15 of 16 members is too many",
+		"--paused 3":                           "--paused: the study varies this",
+		"--over members --members 10":          "--members: the study varies this",
 		"--loss 100":                           "--loss: 100%",
-		"--over moon":                          `--over: "moon"`,
-		"--detectors swim,ping":                `--detectors: there is no "ping", but swim, `,
+		"--over moon":                          `--over: cannot vary "moon"`,
+		"--detectors swim,ping":                `--detectors: unknown detector "ping"; choose from swim, `,
 		"--detectors=":                         "--detectors: name one or more",
 		"--latency 0s":                         "--latency: 0s",
 		"--stretch 0s":                         "--stretch: a pause of 0s",

@@ -16,7 +16,7 @@ import (
 
 var olepIsolation = &measure.Study{
 	Name: "olep/isolation",
-	Doc:  "What payments between other partitions notice of one that is dead or slow.",
+	Doc:  "How a dead or slow partition affects payments between the other partitions.",
 	Long: `Payments as in olep/scaling, below saturation: clients think between an answer and their next payment. After 0.5 s the last
 partition is left alone, or its broker dies for good, or it becomes slow: its broker takes --slow for each message, its
 executor and forwarder --slow for each record. Measured are payments of payers in the other partitions that are asked for
@@ -67,19 +67,19 @@ func newIsolation(f *pflag.FlagSet) func() (*measure.Design, error) {
 	return func() (*measure.Design, error) {
 		switch {
 		case *partitions < 2 || *partitions > 256:
-			return nil, fmt.Errorf("--partitions: of %d none can be told from the others; write 2 to 256", *partitions)
+			return nil, fmt.Errorf("--partitions: %d is out of range; use 2 to 256", *partitions)
 		case *clients < 2 || *clients > 1000:
-			return nil, fmt.Errorf("--clients: a partition of %d cannot be studied; write 2 to 1000", *clients)
+			return nil, fmt.Errorf("--clients: %d is out of range; use 2 to 1000", *clients)
 		case *think < time.Millisecond || *think > time.Second:
-			return nil, fmt.Errorf("--think: %v is out of range; write 1ms to 1s", *think)
+			return nil, fmt.Errorf("--think: %v is out of range; use 1ms to 1s", *think)
 		case *cost < time.Microsecond || *cost > 10*time.Millisecond:
-			return nil, fmt.Errorf("--cost: %v is out of range; write 1us to 10ms", *cost)
+			return nil, fmt.Errorf("--cost: %v is out of range; use 1us to 10ms", *cost)
 		case *slow < *cost || *slow > time.Second:
-			return nil, fmt.Errorf("--slow: %v is out of range; write %v to 1s", *slow, *cost)
+			return nil, fmt.Errorf("--slow: %v is out of range; use %v to 1s", *slow, *cost)
 		case *window < isolationBin || *window > time.Minute:
-			return nil, fmt.Errorf("--window: %v is out of range; write %v to 1m", *window, isolationBin)
+			return nil, fmt.Errorf("--window: %v is out of range; use %v to 1m", *window, isolationBin)
 		case *draw != "answered" && *draw != "posted":
-			return nil, fmt.Errorf("--draw: there is answered and posted, not %q", *draw)
+			return nil, fmt.Errorf("--draw: must be answered or posted, not %q", *draw)
 		}
 		d := &measure.Design{
 			Labels: []string{"last partition"},
@@ -88,7 +88,7 @@ func newIsolation(f *pflag.FlagSet) func() (*measure.Design, error) {
 				{Name: "posted", Unit: "ms", Digits: 2}, {Name: "differs", Unit: "%", Digits: 1}, {Name: "p99", Digits: 2}, {Name: "differs", Digits: 1},
 				{Name: "too late", Digits: 0},
 			},
-			Plot:  measure.Plot{Title: "Payments between partitions, of which another one fails at 0 s", X: "asked for at, s", Y: "median time until " + *draw + ", ms"},
+			Plot:  measure.Plot{Title: "Payments between healthy partitions when another fails at 0 s", X: "asked for at, s", Y: "median time until " + *draw + ", ms"},
 			Notes: []string{payPlace},
 		}
 		base := isolationTrial{
@@ -101,7 +101,7 @@ func newIsolation(f *pflag.FlagSet) func() (*measure.Design, error) {
 		healthy := memo(base.run)
 		for _, variant := range *variants {
 			if !slices.Contains(isolationVariants, variant) {
-				return nil, fmt.Errorf("--variant: there is no %q, but %s", variant, strings.Join(isolationVariants, ", "))
+				return nil, fmt.Errorf("--variant: unknown variant %q; choose from %s", variant, strings.Join(isolationVariants, ", "))
 			}
 			t := base
 			t.wrong = variant

@@ -18,7 +18,7 @@ import (
 
 var olepScaling = &measure.Study{
 	Name: "olep/scaling",
-	Doc:  "How payments through event logs scale with partitions: with a fee account for each, with one for all, with hot accounts.",
+	Doc:  "How payments through event logs scale with partitions: with a fee account each, one shared fee account, or hot accounts.",
 	Long: `Payments through event logs (Kleppmann, Beresford, Svingen, "Online Event Processing", ACM Queue 17(1), 2019, Figure 3) in a closed
 loop at saturation. Each partition has a broker, an executor and a forwarder, nodes of their own, and --clients clients, each
 with one payment under way, to any other account. A payment is over, and its client makes the next, when it counts in the
@@ -73,17 +73,17 @@ func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
 	return func() (*measure.Design, error) {
 		switch {
 		case *clients < 2 || *clients > 1000:
-			return nil, fmt.Errorf("--clients: a partition of %d cannot be studied; write 2 to 1000", *clients)
+			return nil, fmt.Errorf("--clients: %d is out of range; use 2 to 1000", *clients)
 		case *cost < time.Microsecond || *cost > 10*time.Millisecond:
-			return nil, fmt.Errorf("--cost: %v is out of range; write 1us to 10ms", *cost)
+			return nil, fmt.Errorf("--cost: %v is out of range; use 1us to 10ms", *cost)
 		case *until != "complete" && *until != "decided":
-			return nil, fmt.Errorf("--until: a payment is over when it is complete or decided, not %q", *until)
+			return nil, fmt.Errorf("--until: must be complete or decided, not %q", *until)
 		case *hot < 1 || *hot > 99:
-			return nil, fmt.Errorf("--hot: %d%% of the partitions cannot be hot; write 1 to 99", *hot)
+			return nil, fmt.Errorf("--hot: %d%% is out of range; use 1 to 99", *hot)
 		case *heat < 1 || *heat > 1000:
-			return nil, fmt.Errorf("--heat: %d times as often is out of range; write 1 to 1000", *heat)
+			return nil, fmt.Errorf("--heat: %d is out of range; use 1 to 1000", *heat)
 		case *draw != "decided" && *draw != "efficiency":
-			return nil, fmt.Errorf("--draw: there is decided and efficiency, not %q", *draw)
+			return nil, fmt.Errorf("--draw: must be decided or efficiency, not %q", *draw)
 		}
 		d := &measure.Design{Labels: []string{"variant", "partitions"}, Columns: scalingColumns, Notes: []string{payPlace}}
 		base := payTrial{clients: *clients, work: *cost, heat: *heat, decided: *until == "decided", shards: true, inTurn: *inTurn}
@@ -93,11 +93,11 @@ func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
 		perSecond := 1 / cost.Seconds() // records of one executor
 		for _, variant := range *variants {
 			if !slices.Contains(scalingVariants, variant) {
-				return nil, fmt.Errorf("--variant: there is no %q, but %s", variant, strings.Join(scalingVariants, ", "))
+				return nil, fmt.Errorf("--variant: unknown variant %q; choose from %s", variant, strings.Join(scalingVariants, ", "))
 			}
 			for _, n := range *partitions {
 				if n < 1 || n > 1024 {
-					return nil, fmt.Errorf("--partitions: %d cannot be studied; write 1 to 1024", n)
+					return nil, fmt.Errorf("--partitions: %d is out of range; use 1 to 1024", n)
 				}
 				t := base
 				t.partitions, t.shards = n, variant != "unsharded"
@@ -123,8 +123,8 @@ func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
 				})
 			}
 			d.Notes = append(d.Notes, fmt.Sprintf("By arithmetic: an executor takes %.0f records per second. A payment has 4: request, outgoing, incoming, "+
-				"fee; so a partition makes %.0f payments per second at most. All fees in one partition: of N payments, one in each partition, it has N + 3 "+
-				"records, so that all make N/(N + 3) times %.0f at most, whatever N; the knee is where that crosses linear for good, at 4 partitions.",
+				"fee; so a partition completes at most %.0f payments per second. With all fees in one partition, N payments (one per partition) give it N + 3 "+
+				"records, so the total is at most N/(N + 3) times %.0f for any N; the knee, where that falls below linear scaling, is at 4 partitions.",
 				perSecond, perSecond/4, perSecond))
 			d.Conclude = knee
 		}
@@ -133,7 +133,7 @@ func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
 }
 
 // payPlace tells where payments are made.
-var payPlace = fmt.Sprintf("A packet takes %v to %v, a sync %v to %v; reads and appends have %d records at most; who finds nothing waits for %v.",
+var payPlace = fmt.Sprintf("A packet takes %v to %v, a sync %v to %v; reads and appends carry at most %d records; an idle reader polls every %v.",
 	payLinkMin, payLinkMax, paySyncMin, paySyncMax, payBatch, payIdle)
 
 // knee tells where one fee log ends what partitions add: the most that they decide, as a multiple of what one does.
@@ -150,7 +150,7 @@ func knee(r *measure.Result) []string {
 	if one == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("Measured: one partition decides %.0f per second, and however many with one fee log %.0f at most; the knee is at %.1f partitions.",
+	return []string{fmt.Sprintf("Measured: one partition decides %.0f per second, and any number sharing one fee log at most %.0f; the knee is at %.1f partitions.",
 		one, most, most/one)}
 }
 

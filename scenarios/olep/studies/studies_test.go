@@ -78,24 +78,24 @@ func TestPaymentsAreIsolated(t *testing.T) {
 func TestOlepStudiesRefuse(t *testing.T) {
 	for study, refusals := range map[string]map[string]string{
 		"olep/scaling": {
-			"--clients 1":         "--clients: a partition of 1",
+			"--clients 1":         "--clients: 1 is out of range",
 			"--cost 0s":           "--cost: 0s",
-			"--until tomorrow":    `--until: a payment is over when it is complete or decided, not "tomorrow"`,
+			"--until tomorrow":    `--until: must be complete or decided, not "tomorrow"`,
 			"--hot 0":             "--hot: 0%",
-			"--heat 0":            "--heat: 0 times",
-			"--draw answered":     "--draw: there is decided and efficiency",
+			"--heat 0":            "--heat: 0 is out of range",
+			"--draw answered":     "--draw: must be decided or efficiency",
 			"--partitions 0":      "--partitions: 0",
-			"--variant sharded,x": `--variant: there is no "x", but sharded, `,
+			"--variant sharded,x": `--variant: unknown variant "x"; choose from sharded, `,
 		},
 		"olep/isolation": {
-			"--partitions 1": "--partitions: of 1",
-			"--clients 1":    "--clients: a partition of 1",
+			"--partitions 1": "--partitions: 1 is out of range",
+			"--clients 1":    "--clients: 1 is out of range",
 			"--think 0s":     "--think: 0s",
 			"--cost 1s":      "--cost: 1s",
-			"--slow 1us":     "--slow: 1µs is out of range; write 20µs",
+			"--slow 1us":     "--slow: 1µs is out of range; use 20µs",
 			"--window 0s":    "--window: 0s",
-			"--draw decided": "--draw: there is answered and posted",
-			"--variant gone": `--variant: there is no "gone", but healthy, `,
+			"--draw decided": "--draw: must be answered or posted",
+			"--variant gone": `--variant: unknown variant "gone"; choose from healthy, `,
 		},
 	} {
 		for flags, want := range refusals {

@@ -14,7 +14,7 @@ import (
 
 var amplification = &measure.Study{
 	Name: "overload/amplification",
-	Doc:  "How many requests reach the last service of a chain for each one of a user, when it fails.",
+	Doc:  "How many requests reach a failing service at the end of a call chain, per user request.",
 	Long: `Each service of a chain asks the next one, and the last one turns all away. Where everybody tries three times, attempts multiply with each
 service (Beyer et al., "Site Reliability Engineering", 2016, chapter 22). They do not if only users try again, or if answers have to pay for
 retries.`,
@@ -27,17 +27,17 @@ func newAmplification(f *pflag.FlagSet) func() (*measure.Design, error) {
 	attempts := f.Int("attempts", 3, "how often a caller `tries`")
 	return func() (*measure.Design, error) {
 		if *attempts < 1 || *attempts > 10 {
-			return nil, fmt.Errorf("--attempts: %d is out of range; write 1 to 10", *attempts)
+			return nil, fmt.Errorf("--attempts: %d is out of range; use 1 to 10", *attempts)
 		}
 		d := &measure.Design{
 			Labels:  []string{"who tries again", "services"},
 			Columns: []measure.Column{{Name: "attempts", Digits: 2}, {Name: "theory", Digits: 2}},
-			Plot:    measure.Plot{Title: "Work for a service that fails", X: "services in a chain", Y: "attempts for each request", LogY: true},
+			Plot:    measure.Plot{Title: "Load on a failing service", X: "services in a chain", Y: "attempts for each request", LogY: true},
 		}
 		for _, who := range []string{"all", "users", "all, with budgets"} {
 			for _, depth := range *depths {
 				if depth < 1 || depth > 8 {
-					return nil, fmt.Errorf("--depth: %d is out of range; write 1 to 8", depth)
+					return nil, fmt.Errorf("--depth: %d is out of range; use 1 to 8", depth)
 				}
 				theory := math.Pow(float64(*attempts), float64(depth))
 				if who == "users" {

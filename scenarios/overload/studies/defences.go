@@ -62,14 +62,14 @@ func defenceFlag(f *pflag.FlagSet, usual ...string) func() ([]defence, error) {
 			for part := range strings.SplitSeq(name, "+") {
 				i := slices.Index(names, part)
 				if i < 0 {
-					return nil, fmt.Errorf("--defence: there is no %q, but %s", part, known)
+					return nil, fmt.Errorf("--defence: unknown defence %q; choose from %s", part, known)
 				}
 				joined.add = append(joined.add, defences[i].add...)
 			}
 			list = append(list, joined)
 		}
 		if len(list) == 0 {
-			return nil, fmt.Errorf("--defence: write one or more of %s", known)
+			return nil, fmt.Errorf("--defence: name one or more of %s", known)
 		}
 		return list, nil
 	}

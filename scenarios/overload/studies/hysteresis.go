@@ -13,7 +13,7 @@ import (
 
 var hysteresis = &measure.Study{
 	Name: "overload/hysteresis",
-	Doc:  "What a service achieves before a surge, during it and after it, by its load: the same load, and another result.",
+	Doc:  "Goodput before, during and after a surge, by offered load: the same load can give different results.",
 	Long: `A service can do 500 requests a second. Its users wait for 400 ms, and ask up to four times. In a surge of 5 seconds they ask for twice as
 much as usual. Goodput is how many requests are answered while their user waits, in percent of what the service can do. It is measured for
 10 seconds before the surge, during it, and for 10 seconds that begin 20 seconds after it.
@@ -44,7 +44,7 @@ func newHysteresis(f *pflag.FlagSet) func() (*measure.Design, error) {
 		for _, defence := range list {
 			for _, load := range *loads {
 				if load < 1 || load > 200 {
-					return nil, fmt.Errorf("--loads: %d %% is out of range; write 1 to 200", load)
+					return nil, fmt.Errorf("--loads: %d %% is out of range; use 1 to 200", load)
 				}
 				for at, name := range phases {
 					d.Cases = append(d.Cases, measure.Case{

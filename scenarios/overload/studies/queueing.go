@@ -13,7 +13,7 @@ import (
 
 var queueing = &measure.Study{
 	Name: "overload/queueing",
-	Doc:  "How long requests wait in a queue, beside what queueing theory has.",
+	Doc:  "Measured queueing delay, compared with queueing theory.",
 	Long: `Requests come at random, and wait for a worker. Work takes a random time, as well (M/M/1, and M/M/c with more workers), or always the same
 (M/D/1). The mean wait is in multiples of the time that work takes. Beside it stand the formulas: Erlang's C for M/M/c, and that of
 Pollaczek and Khinchine for M/D/1 (Kleinrock, "Queueing Systems", volume 1, 1975).
@@ -33,9 +33,9 @@ func newQueueing(f *pflag.FlagSet) func() (*measure.Design, error) {
 	return func() (*measure.Design, error) {
 		switch {
 		case *workers < 2 || *workers > 1000:
-			return nil, fmt.Errorf("--servers: M/M/c has 2 to 1000 here, and not %d", *workers)
+			return nil, fmt.Errorf("--servers: must be 2 to 1000, not %d", *workers)
 		case *requests < 100 || *requests > 10_000_000:
-			return nil, fmt.Errorf("--requests: %d cannot be measured; write 100 to 10000000", *requests)
+			return nil, fmt.Errorf("--requests: %d is out of range; use 100 to 10000000", *requests)
 		}
 		d := &measure.Design{
 			Labels:  []string{"queue", "load, %"},
@@ -49,7 +49,7 @@ func newQueueing(f *pflag.FlagSet) func() (*measure.Design, error) {
 		}{{"M/M/1", 1, service.Exponential}, {"M/M/" + strconv.Itoa(*workers), *workers, service.Exponential}, {"M/D/1", 1, service.Constant}} {
 			for _, load := range *loads {
 				if load < 1 || load > 99 {
-					return nil, fmt.Errorf("--loads: a queue has no mean at %d %%; write 1 to 99", load)
+					return nil, fmt.Errorf("--loads: the queue has no mean wait at %d %%; use 1 to 99", load)
 				}
 				waits := erlang(q.workers, float64(load)/100)
 				idle := 1 - float64(load)/100

@@ -14,7 +14,7 @@ import (
 
 var recovery = &measure.Study{
 	Name: "overload/recovery",
-	Doc:  "How much a service must be able to do, and with which defence, to come back from a surge by itself.",
+	Doc:  "The capacity that a service needs to recover from a surge unaided, for each defense.",
 	Long: `The service and its users are those of overload/hysteresis, with a surge of 5 seconds to ten times the load. Capacity is what the service can
 do, in percent of its usual load. Back is how many runs have a second, within a minute after the surge, in which nine of ten requests are
 answered; after is when that second ends.`,
@@ -29,7 +29,7 @@ func newRecovery(f *pflag.FlagSet) func() (*measure.Design, error) {
 		d := &measure.Design{
 			Labels:  []string{"defence", "capacity, %"},
 			Columns: []measure.Column{{Name: "back", Unit: "%"}, {Name: "after", Unit: "s", Digits: 1}},
-			Plot:    measure.Plot{Title: "Coming back from a surge", X: "capacity, % of the usual load", Y: "runs that come back, %"},
+			Plot:    measure.Plot{Title: "Recovery from a surge", X: "capacity, % of the usual load", Y: "runs that come back, %"},
 		}
 		list, err := chosen()
 		if err != nil {
@@ -38,7 +38,7 @@ func newRecovery(f *pflag.FlagSet) func() (*measure.Design, error) {
 		for _, defence := range list {
 			for _, percent := range *capacities {
 				if percent < 50 || percent > 2000 {
-					return nil, fmt.Errorf("--capacity: %d %% is out of range; write 50 to 2000", percent)
+					return nil, fmt.Errorf("--capacity: %d %% is out of range; use 50 to 2000", percent)
 				}
 				d.Cases = append(d.Cases, measure.Case{
 					Words: []string{defence.name, strconv.Itoa(percent)}, Series: defence.name, X: float64(percent),

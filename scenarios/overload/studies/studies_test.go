@@ -56,16 +56,16 @@ func TestAttemptsMultiply(t *testing.T) {
 func TestOverloadStudiesRefuse(t *testing.T) {
 	const names = "none, backoff, budget, breaker, deadlines, newest-first, delay, limit, aimd, gradient, bucket"
 	for flags, want := range map[string]string{
-		"queueing --loads 50,100":       "--loads: a queue has no mean at 100 %; write 1 to 99",
-		"queueing --servers 1":          "--servers: M/M/c has 2 to 1000 here, and not 1",
-		"queueing --requests 1":         "--requests: 1 cannot be measured; write 100 to 10000000",
-		"hysteresis --loads 0":          "--loads: 0 % is out of range; write 1 to 200",
-		"hysteresis --defence prayer":   `--defence: there is no "prayer", but ` + names,
-		"recovery --defence limit+":     `--defence: there is no "", but ` + names,
-		"recovery --defence=":           "--defence: write one or more of " + names,
-		"recovery --capacity 10":        "--capacity: 10 % is out of range; write 50 to 2000",
-		"amplification --attempts 11":   "--attempts: 11 is out of range; write 1 to 10",
-		"amplification --depth 1,2,3,9": "--depth: 9 is out of range; write 1 to 8",
+		"queueing --loads 50,100":       "--loads: the queue has no mean wait at 100 %; use 1 to 99",
+		"queueing --servers 1":          "--servers: must be 2 to 1000, not 1",
+		"queueing --requests 1":         "--requests: 1 is out of range; use 100 to 10000000",
+		"hysteresis --loads 0":          "--loads: 0 % is out of range; use 1 to 200",
+		"hysteresis --defence prayer":   `--defence: unknown defence "prayer"; choose from ` + names,
+		"recovery --defence limit+":     `--defence: unknown defence ""; choose from ` + names,
+		"recovery --defence=":           "--defence: name one or more of " + names,
+		"recovery --capacity 10":        "--capacity: 10 % is out of range; use 50 to 2000",
+		"amplification --attempts 11":   "--attempts: 11 is out of range; use 1 to 10",
+		"amplification --depth 1,2,3,9": "--depth: 9 is out of range; use 1 to 8",
 	} {
 		words := strings.Fields(flags)
 		_, err := all.Design(t, "overload/"+words[0], words[1:]...)

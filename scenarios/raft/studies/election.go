@@ -21,7 +21,7 @@ import (
 
 var raftElection = &measure.Study{
 	Name: "raft/election",
-	Doc:  "How long a group is without a leader after a crash, by the range of election timeouts.",
+	Doc:  "How long a group is leaderless after a crash, by the range of election timeouts.",
 	Long: `The leader of a group crashes, and the others elect a new one (Ongaro and Ousterhout, "In Search of an Understandable
 Consensus Algorithm", extended version, 2014, section 9.3 and Figure 16). A trial measures the time from the crash until all
 others follow the new leader. The table has the median, the mean and the worst of a seed's trials. A range of a single timeout
@@ -74,20 +74,20 @@ func newElection(f *pflag.FlagSet) func() (*measure.Design, error) {
 	return func() (*measure.Design, error) {
 		switch {
 		case *trials < 1 || *trials > 100_000:
-			return nil, fmt.Errorf("--trials: %d cannot be measured; write 1 to 100000", *trials)
+			return nil, fmt.Errorf("--trials: %d is out of range; use 1 to 100000", *trials)
 		case *servers < 3 || *servers > raft.MaxMembers:
-			return nil, fmt.Errorf("--servers: %d cannot do without their leader; write 3 to %d", *servers, raft.MaxMembers)
+			return nil, fmt.Errorf("--servers: %d is out of range, because a quorum must survive the leader; use 3 to %d", *servers, raft.MaxMembers)
 		case *latency < 0 || *latency > time.Second:
-			return nil, fmt.Errorf("--latency: %v is out of range; write 0s to 1s", *latency)
+			return nil, fmt.Errorf("--latency: %v is out of range; use 0s to 1s", *latency)
 		case *sync < 0 || *sync > time.Second:
-			return nil, fmt.Errorf("--sync: %v is out of range; write 0s to 1s", *sync)
+			return nil, fmt.Errorf("--sync: %v is out of range; use 0s to 1s", *sync)
 		case len(*timeouts) == 0:
-			return nil, fmt.Errorf("--timeouts: write one range or more, such as 150-300")
+			return nil, fmt.Errorf("--timeouts: give one or more ranges, such as 150-300")
 		}
 		d := &measure.Design{
 			Labels:  []string{"timeouts, ms"},
 			Columns: []measure.Column{{Name: "median", Unit: "ms"}, {Name: "mean", Unit: "ms"}, {Name: "worst", Unit: "ms"}},
-			Plot: measure.Plot{Title: "Elections after a crash of the leader", X: "time without a leader, ms",
+			Plot: measure.Plot{Title: "Elections after a leader crash", X: "time without a leader, ms",
 				Y: "share of the elections that are over", Times: electionTimes(), LogX: true},
 		}
 		for _, text := range *timeouts {
@@ -127,7 +127,7 @@ func (t *electionTrial) setTimeouts(text string) error {
 	least, err := strconv.Atoi(from)
 	most, err2 := strconv.Atoi(to)
 	if err != nil || err2 != nil || least < 1 || most < least || most > 1000 {
-		return fmt.Errorf("--timeouts: %q is no range; write milliseconds from 1 to 1000, such as 150-300", text)
+		return fmt.Errorf("--timeouts: %q is not a range; give milliseconds from 1 to 1000, such as 150-300", text)
 	}
 	t.least, t.most = time.Duration(least)*time.Millisecond, time.Duration(most)*time.Millisecond
 	if broadcast := 2*t.latency + t.sync; broadcast > t.least {

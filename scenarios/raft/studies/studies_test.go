@@ -60,18 +60,18 @@ func TestSlowDisksSplitVotes(t *testing.T) {
 
 func TestElectionStudyRefuses(t *testing.T) {
 	for flags, want := range map[string]string{
-		"--timeouts 150":           `--timeouts: "150" is no range; write milliseconds from 1 to 1000, such as 150-300`,
-		"--timeouts 12-24,300-150": `--timeouts: "300-150" is no range; write milliseconds from 1 to 1000, such as 150-300`,
-		"--timeouts 0-5":           `--timeouts: "0-5" is no range; write milliseconds from 1 to 1000, such as 150-300`,
-		"--timeouts 150-1001":      `--timeouts: "150-1001" is no range; write milliseconds from 1 to 1000, such as 150-300`,
-		"--timeouts=":              "--timeouts: write one range or more, such as 150-300",
+		"--timeouts 150":           `--timeouts: "150" is not a range; give milliseconds from 1 to 1000, such as 150-300`,
+		"--timeouts 12-24,300-150": `--timeouts: "300-150" is not a range; give milliseconds from 1 to 1000, such as 150-300`,
+		"--timeouts 0-5":           `--timeouts: "0-5" is not a range; give milliseconds from 1 to 1000, such as 150-300`,
+		"--timeouts 150-1001":      `--timeouts: "150-1001" is not a range; give milliseconds from 1 to 1000, such as 150-300`,
+		"--timeouts=":              "--timeouts: give one or more ranges, such as 150-300",
 		"--timeouts 12-24 --sync 12ms": "--timeouts: 12-24 ms leaves no time for a message, a write and an answer, which take 12.4ms with this " +
 			"--latency and --sync",
-		"--trials 0":     "--trials: 0 cannot be measured; write 1 to 100000",
-		"--servers 2":    "--servers: 2 cannot do without their leader; write 3 to 64",
-		"--servers 65":   "--servers: 65 cannot do without their leader; write 3 to 64",
-		"--latency -1ms": "--latency: -1ms is out of range; write 0s to 1s",
-		"--sync 2s":      "--sync: 2s is out of range; write 0s to 1s",
+		"--trials 0":     "--trials: 0 is out of range; use 1 to 100000",
+		"--servers 2":    "--servers: 2 is out of range, because a quorum must survive the leader; use 3 to 64",
+		"--servers 65":   "--servers: 65 is out of range, because a quorum must survive the leader; use 3 to 64",
+		"--latency -1ms": "--latency: -1ms is out of range; use 0s to 1s",
+		"--sync 2s":      "--sync: 2s is out of range; use 0s to 1s",
 	} {
 		_, err := all.Design(t, "raft/election", strings.Fields(flags)...)
 		require.EqualError(t, err, want)
