@@ -50,7 +50,8 @@ var rules = []rule{
 	{pkg: "harness/group", ours: "harness models/replicated checkers nemesis netsim trace sim clock internal/monitor"}, // any replicated log, and no protocol
 	{pkg: "internal/monitor", ours: "harness nemesis netsim sim"},
 	{pkg: "internal/logcheck", ours: "internal/monitor harness models/raft models/replicated checkers nemesis sim"},
-	{pkg: "scenarios/*", ours: "harness harness/group models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck"},
+	{pkg: "scenarios/internal/kit", ours: "harness nemesis netsim"},
+	{pkg: "scenarios/*", ours: "harness harness/group scenarios/internal/kit models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck"},
 	{pkg: "scenarios", ours: "harness scenarios/*"},
 
 	{pkg: "live", ours: "sim clock"}, // the real world, for any model

@@ -15,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/models/aurora"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -28,12 +29,12 @@ var (
 	zones = losingZones(scenario("aurora/zones",
 		"An Aurora-style volume under outages of whole zones: it stays available with one zone down.", nil))
 
-	threeOfSix = demonstration(scenario("aurora/three-of-six",
+	threeOfSix = losingWrites(scenario("aurora/three-of-six",
 		"A demonstration: with quorums of three out of six, recovery misses writes that are on the other three nodes.",
 		func(v *aurora.Volume) { v.WriteQuorum = 3 }),
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 8, Max: 16}, Window: nemesis.Range[time.Duration]{Min: 2 * time.Second, Max: 4 * time.Second}})
 
-	unfenced = demonstration(scenario("aurora/unfenced",
+	unfenced = losingWrites(scenario("aurora/unfenced",
 		"A demonstration: storage nodes without epochs accept writes from a deposed writer.",
 		func(v *aurora.Volume) { v.Unfenced = true }))
 )
@@ -141,14 +142,12 @@ func drawLimit(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 	return strconv.Itoa(minLimit + below(8))
 }
 
-// demonstration is a scenario in which nothing happens but these faults, and that instances do not hear each other.
-func demonstration(s *harness.Scenario, faults ...nemesis.FaultKind) *harness.Scenario {
-	s.Anomaly, s.Linear, s.Floors = `always "`+acknowledgedStays+`"`, nil, nil
-	s.Judge = nil
-	s.Space.Swarm, s.Space.Storms, s.Space.Faults = false, nemesis.Range[int]{}, faults
+// losingWrites makes s a demonstration whose only faults are the given ones and partitions between instances.
+func losingWrites(s *harness.Scenario, faults ...nemesis.FaultKind) *harness.Scenario {
+	s.Linear, s.Judge = nil, nil
 	s.Space.OpKinds = slices.DeleteFunc(s.Space.OpKinds, func(k nemesis.OpKind) bool { return k.Kind == "limit" })
 	s.Facts = slices.DeleteFunc(s.Facts, func(fact string) bool { return fact == "Replaced" }) // no node is gone for so long
-	return s
+	return kit.Minimal(s, kit.Always(acknowledgedStays), faults...)
 }
 
 // build adds the nodes, the clients, and what never fails: the metadata service and the archive.

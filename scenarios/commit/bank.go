@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/commit"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -18,13 +19,9 @@ var accounts = []string{"a", "b", "c", "d", "e", "f"}
 
 // kinds are the transactions of clients.
 var kinds = []nemesis.OpKind{
-	{Kind: "transfer", Weight: 12, Key: true, Arg: amount}, // to an account that depends on the amount
-	{Kind: "survey", Weight: 3, Key: true, Arg: amount},    // a transfer that rests on all accounts
-	{Kind: "total", Weight: 3},                             // which reads all accounts, and changes none
-}
-
-func amount(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-	return strconv.Itoa(1 + below(50))
+	{Kind: "transfer", Weight: 12, Key: true, Arg: kit.UpTo(50)}, // to an account that depends on the amount
+	{Kind: "survey", Weight: 3, Key: true, Arg: kit.UpTo(50)},    // a transfer that rests on all accounts
+	{Kind: "total", Weight: 3},                                   // which reads all accounts, and changes none
 }
 
 func fits(p nemesis.Plan) error {
@@ -46,7 +43,7 @@ type teller interface {
 // bank is the accounts of a run, and what came of them.
 type bank struct {
 	*watch
-	limits   limits
+	limits   kit.Limits
 	home     func(account string) sim.NodeID     // the party that keeps it
 	contents func(account string) []commit.Entry // what its party has in the end
 	open     func() (transactions int)           // that some node cannot forget yet
@@ -58,7 +55,7 @@ type bank struct {
 
 func open(r *harness.Run) *bank {
 	b := &bank{
-		watch: newWatch(r), limits: limitsOf(r.Plan), asked: make(map[string][]commit.Change),
+		watch: newWatch(r), limits: kit.NewLimits(r.Plan, roundTrip(r.Plan), 100), asked: make(map[string][]commit.Change),
 		refused: r.Situation("a transaction is asked for again, since another was in its way"),
 		one:     r.Situation("both accounts of a transfer are at one party"),
 	}
@@ -72,7 +69,7 @@ func (b *bank) work(open func(p *sim.Proc, number int) teller) {
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) {
 		t := open(p, number)
 		for i, op := range r.Due(p, ops) {
-			b.do(p, t, op, fmt.Sprintf("c%d.%d", number, i+1), b.limits.patience)
+			b.do(p, t, op, fmt.Sprintf("c%d.%d", number, i+1), b.limits.Deadline)
 		}
 		for i := range r.TailSeconds(p) {
 			op := nemesis.Op{Kind: kinds[(number+i)%len(kinds)].Kind, Key: accounts[(number+i)%len(accounts)], Arg: strconv.Itoa(1 + i)}
@@ -80,10 +77,10 @@ func (b *bank) work(open func(p *sim.Proc, number int) teller) {
 		}
 	})
 	tail := r.TailOps(idle)
-	tail.Budget = b.limits.budget
+	tail.Budget = b.limits.Budget
 	r.Liveness("operations in the quiet tail succeed", tail)
 	r.Liveness("no transaction stays open", harness.Progress{
-		Budget: b.limits.budget,
+		Budget: b.limits.Budget,
 		Await: func() (progress uint64, done bool) {
 			n := b.open()
 			return 1<<32 - uint64(n), n == 0
@@ -140,14 +137,14 @@ func (b *bank) do(p *sim.Proc, t teller, op nemesis.Op, name string, patience ti
 			return
 		}
 		b.refused()
-		p.Sleep(time.Duration(p.Rand().Int64N(int64(min(tries, 20)) * int64(b.limits.answer)))) // else clients might be in each other's way for ever
+		p.Sleep(time.Duration(p.Rand().Int64N(int64(min(tries, 20)) * int64(b.limits.Retry)))) // else clients might be in each other's way for ever
 	}
 }
 
 // look reads accounts: for a transaction that rests on them, and for the history. It is false if a party does not answer.
 func (b *bank) look(t teller, names []string) (rests []commit.Change, seen checkers.Txn, sum int64, ok bool) {
 	for _, account := range names {
-		entries, ok := t.Read(account, b.limits.answer)
+		entries, ok := t.Read(account, b.limits.Retry)
 		if !ok {
 			return nil, nil, 0, false
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/commit"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -21,7 +22,7 @@ var (
 		"Two-phase commit with presumed abort: participants agree, and block while the coordinator is down.",
 		func(r *harness.Run) { buildTwoPhase(r, 0) })
 
-	heuristic = demonstration(scenario("commit/heuristic",
+	heuristic = disagreeing(scenario("commit/heuristic",
 		"A demonstration: in-doubt participants time out and abort heuristically, as in XA, after others have committed.",
 		func(r *harness.Run) { buildTwoPhase(r, 3) }), "crash")
 
@@ -29,7 +30,7 @@ var (
 		"Three-phase commit: participants finish without their coordinator, provided that crashes are the only faults.",
 		buildThreePhase))
 
-	partitioned = demonstration(withoutCuts(scenario("commit/three-phase-partitioned",
+	partitioned = disagreeing(withoutCuts(scenario("commit/three-phase-partitioned",
 		"A demonstration: under a partition, each side of three-phase commit presumes the other crashed and decides alone.",
 		buildThreePhase)), "isolate")
 
@@ -88,29 +89,18 @@ func withoutCuts(s *harness.Scenario) *harness.Scenario {
 	return s
 }
 
-// demonstration is a scenario in which parties decide differently, for which these faults are all that it takes.
-func demonstration(s *harness.Scenario, causes ...string) *harness.Scenario {
-	s.Anomaly, s.Judge, s.Floors = `always "`+decideAlike+`"`, nil, nil
-	s.Space.Faults, s.Space.Swarm = nil, false
+// disagreeing makes s a demonstration in which these faults alone cause participants to disagree.
+func disagreeing(s *harness.Scenario, causes ...string) *harness.Scenario {
+	s.Judge, s.Space.Faults, s.Space.Swarm = nil, nil, false
 	for _, kind := range causes {
 		s.Space.Faults = append(s.Space.Faults, nemesis.FaultKind{Kind: kind, Count: nemesis.Range[int]{Min: 4, Max: 12}})
 	}
-	return s
+	return kit.Demonstration(s, kit.Always(decideAlike))
 }
 
-// limits are how long things may take.
-type limits struct {
-	answer   time.Duration // a node has this long to answer another one
-	patience time.Duration // a client tries an operation so long
-	budget   time.Duration // once everything is healed, things may stand still so long before they go on
-}
-
-// limitsOf has time for a question and its answer, where each client may have a node sync three records before that.
-//
-// Whoever waits by a clock may be late by as long as there were faults, since that may have stood still.
-func limitsOf(p nemesis.Plan) limits {
-	answer := 10*time.Millisecond + 2*p.Link.Slowest() + time.Duration(5+3*p.Clients)*p.Disk.SyncMax
-	return limits{answer: answer, patience: 10*answer + time.Second, budget: 100*answer + 10*time.Second + p.Duration}
+// roundTrip is the longest time for a request and its response, when each client has a node sync three records first.
+func roundTrip(p nemesis.Plan) time.Duration {
+	return 10*time.Millisecond + 2*p.Link.Slowest() + time.Duration(5+3*p.Clients)*p.Disk.SyncMax
 }
 
 // coordinators are the first nodes, so many; all others are parties.
@@ -125,7 +115,7 @@ func buildTwoPhase(r *harness.Run, alone time.Duration) {
 			presumed.Hold()
 		}
 	})
-	c := commit.Config{Answer: b.limits.answer, Alone: alone * b.limits.answer}
+	c := commit.Config{Answer: b.limits.Retry, Alone: alone * b.limits.Retry}
 	b.serve(func() sim.Node { return commit.NewCoordinator(c) }, func() sim.Node { return commit.NewParty(c) })
 	if ballots := watchBallots(r); alone == 0 { // a party that decides by itself breaks its promise on purpose
 		ballots.watchPresumedAbort()
@@ -134,8 +124,8 @@ func buildTwoPhase(r *harness.Run, alone time.Duration) {
 
 func buildThreePhase(r *harness.Run) {
 	b := open(r)
-	c := commit.Config{Answer: b.limits.answer}
-	b.watchSuccessors(time.Duration(r.Plan.Nodes+1) * 6 * b.limits.answer) // each party may have its turn, and crash as well
+	c := commit.Config{Answer: b.limits.Retry}
+	b.watchSuccessors(time.Duration(r.Plan.Nodes+1) * 6 * b.limits.Retry) // each party may have its turn, and crash as well
 	b.serve(func() sim.Node { return commit.NewThreePhaseCoordinator(c) }, func() sim.Node { return commit.NewThreePhaseParty(c) })
 	if ballots := watchBallots(r); r.Scenario.Anomaly == "" { // a partition breaks this rule first, and then the decision
 		ballots.watchPreCommits()

@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -61,7 +62,7 @@ func clusterOf(p nemesis.Plan, l group.Limits) commit.Cluster {
 func buildReplicated(r *harness.Run) {
 	l := group.LimitsOf(r.Plan)
 	c, b := clusterOf(r.Plan, l), open(r)
-	b.limits = limits{answer: l.Retry, patience: 3 * l.Patience, budget: 4*l.Budget + r.Plan.Duration}
+	b.limits = kit.Limits{Retry: l.Retry, Deadline: 3 * l.Patience, Budget: 4*l.Budget + r.Plan.Duration}
 	home := func(account string) (party int) { return 1 + slices.Index(accounts, account)%len(c.Parties) }
 	b.home = func(account string) sim.NodeID { return sim.NodeID(home(account)) }
 	b.open = func() (transactions int) {

@@ -14,7 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/replica"
 	"github.com/seedbed-sim/seedbed/nemesis"
-	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -152,17 +152,14 @@ func without(fact string) func(s *harness.Scenario) {
 
 // failing is the protocol as a demonstration of what is always so, but for these faults.
 func (p Protocol) failing(always string, faults ...nemesis.FaultKind) Protocol {
-	p.anomaly, p.faults = `always "`+always+`"`, faults
+	p.anomaly, p.faults = kit.Always(always), faults
 	return p
 }
 
 // demonstrate leaves a scenario only the faults that its anomaly takes, so that nothing else goes wrong.
 func (p *Protocol) demonstrate(s *harness.Scenario) {
 	s.Doc = "A demonstration: " + p.doc
-	s.Anomaly, s.Linear, s.Floors = p.anomaly, nil, nil
-	s.Space.Storms, s.Space.Budget = nemesis.Range[int]{}, nemesis.Budget{}
-	s.Space.Faults, s.Space.Swarm = p.faults, false
+	kit.Minimal(s, p.anomaly, p.faults...)
+	s.Linear, s.Space.Budget, s.Space.Links = nil, nemesis.Budget{}, kit.SteadyLinks()
 	s.Space.Facts, s.Facts = []string{"Appended", "Committed", "BecameLeader"}, []string{"Applied", "BecameFollower", "DuplicateSuppressed", "Recovered"}
-	steady := netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: 2 * time.Millisecond, Max: 2 * time.Millisecond}}
-	s.Space.Links = []nemesis.Range[netsim.Link]{{Min: steady, Max: steady}}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/masters"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -18,8 +19,8 @@ var crdt = &harness.Scenario{
 	Name: "consensus/crdt",
 	Doc:  "Multi-master shopping carts as CRDTs: an add wins over a concurrent remove, and each point counts once.",
 	Space: masterSpace("consensus/crdt",
-		nemesis.OpKind{Kind: "add", Weight: 3, Key: true, Arg: anyItem},
-		nemesis.OpKind{Kind: "remove", Weight: 2, Key: true, Arg: anyItem},
+		nemesis.OpKind{Kind: "add", Weight: 3, Key: true, Arg: kit.OneOf(items)},
+		nemesis.OpKind{Kind: "remove", Weight: 2, Key: true, Arg: kit.OneOf(items)},
 		nemesis.OpKind{Kind: "points", Weight: 2, Key: true, Arg: anyPoints},
 	),
 	Tail:   time.Second,
@@ -31,10 +32,6 @@ var crdt = &harness.Scenario{
 }
 
 var items = []string{"bread", "rice", "tea"}
-
-func anyItem(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-	return items[below(len(items))]
-}
 
 // anyPoints is a number of points that a customer gets, or spends.
 func anyPoints(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {

@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/models/masters"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -19,7 +20,7 @@ const seenOrCovered = "an acknowledged write is seen, or covered by a later one"
 var lastWriterWins = &harness.Scenario{
 	Name:    "consensus/last-writer-wins",
 	Doc:     "A demonstration: with skewed clocks, last-writer-wins keeps the value that a client read and drops its update.",
-	Anomaly: fmt.Sprintf("always %q", seenOrCovered),
+	Anomaly: kit.Always(seenOrCovered),
 	Space: clocksOnly(masterSpace("consensus/last-writer-wins",
 		nemesis.OpKind{Kind: "write", Weight: 1, Key: true, Value: true},
 	)),

@@ -8,33 +8,32 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/controller"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 )
 
 var (
-	byName = demonstration(Scenario("controller/by-name",
+	byName = withStatefulServices(Scenario("controller/by-name",
 		"A demonstration: a controller with a stale cache sees a deleted service and destroys the data of its successor of the same name.",
-		before(deleteByName)), `always "`+dataStays+`"`,
+		before(deleteByName)), kit.Always(dataStays),
 		nemesis.FaultKind{Kind: "takeover", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
-	byForce = demonstration(Scenario("controller/by-force",
+	byForce = withStatefulServices(Scenario("controller/by-force",
 		"A demonstration: a controller presumes an unreachable machine dead and starts its stateful instances elsewhere.",
 		func() []controller.Controller {
 			return append([]controller.Controller{giveUp}, controller.Standard()...)
-		}), `always "`+neverTwo+`"`,
+		}), kit.Always(neverTwo),
 		nemesis.FaultKind{Kind: "isolate", Count: nemesis.Range[int]{Min: 4, Max: 8}, Window: nemesis.Range[time.Duration]{Min: 6 * time.Second, Max: 12 * time.Second}})
 
-	onEvents = demonstration(Scenario("controller/on-events",
+	onEvents = withStatefulServices(Scenario("controller/on-events",
 		"A demonstration: an edge-triggered controller crashes after a deletion event and leaks the instance's volume.",
-		remembering), `eventually "`+comes+`"`,
+		remembering), kit.Eventually(comes),
 		nemesis.FaultKind{Kind: "crash", Count: nemesis.Range[int]{Min: 10, Max: 20}})
 )
 
-// demonstration is a scenario that shows one thing, for which these faults are all that it takes.
-func demonstration(s *harness.Scenario, anomaly string, faults ...nemesis.FaultKind) *harness.Scenario {
-	s.Anomaly, s.Floors = anomaly, nil
+// withStatefulServices is a minimal demonstration on the two services that have volumes.
+func withStatefulServices(s *harness.Scenario, anomaly string, faults ...nemesis.FaultKind) *harness.Scenario {
 	s.Space.Keys = []string{"db", "mail"} // pets
-	s.Space.Swarm, s.Space.Storms, s.Space.Faults = false, nemesis.Range[int]{}, faults
-	return s
+	return kit.Minimal(s, anomaly, faults...)
 }
 
 // before is the standard controllers behind another one.

@@ -2,11 +2,11 @@ package controller
 
 import (
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/controller"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 )
 
 // calmAfter is how long after the last fault nobody takes a machine for silent any more, or has a view that is old.
@@ -15,7 +15,7 @@ const calmAfter = 7 * time.Second
 // await demands that what is desired comes about once faults are over, and stays.
 func (w *watch) await(idle func() bool) {
 	r := w.run
-	if r.Scenario.Anomaly != "" && r.Scenario.Anomaly != "eventually "+strconv.Quote(comes) {
+	if r.Scenario.Anomaly != "" && r.Scenario.Anomaly != kit.Eventually(comes) {
 		return
 	}
 	r.Liveness(comes, harness.Progress{

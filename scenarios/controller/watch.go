@@ -3,13 +3,13 @@ package controller
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/controller"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -68,7 +68,7 @@ func watchServices(r *harness.Run, c cluster, standard bool) *watch {
 		all = checkers.NewSet(nil)
 	}
 	always := func(name string) *checkers.Property {
-		if r.Scenario.Anomaly == "always "+strconv.Quote(name) {
+		if r.Scenario.Anomaly == kit.Always(name) {
 			return r.Checks.Always(name)
 		}
 		return all.Always(name)
@@ -277,7 +277,9 @@ func (w *watch) stopped(o *controller.Object, i controller.Instance) {
 	since := h.wanted[i.Slot]
 	changed := since == 0 || since > o.UID || h.since > o.UID || h.now.Wanted() != i.Program
 	ill := i.Machine != "" && (machine.trouble >= w.made[o.UID] || w.run.World.Now().Sub(machine.last) > irregular)
-	w.well.Check(changed || ill, func() string { return fmt.Sprintf("%v is stopped, although it matches the desired state and its machine is healthy", o) })
+	w.well.Check(changed || ill, func() string {
+		return fmt.Sprintf("%v is stopped, although it matches the desired state and its machine is healthy", o)
+	})
 }
 
 // deleted takes in that a volume is gone.

@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/wal"
 )
@@ -126,7 +127,7 @@ func naiveScenario(fault, property string, n naive, size func(nemesis.Op, []neme
 		Name:    name,
 		Words:   words,
 		Doc:     "A demonstration: " + doc + ".",
-		Anomaly: `always "` + property + `"`,
+		Anomaly: kit.Always(property),
 		Space:   space,
 		Tail:    journalSettles + 6*time.Second,
 		Fits:    journalFits,

@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/durable"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -25,37 +26,28 @@ var (
 		func(*durable.Payments) {})
 
 	// What one log cannot do, and what a handler must not.
-	keyless = demonstration(noticeOnce, oneLog("durable/no-key",
+	keyless = kit.Demonstration(oneLog("durable/no-key",
 		"A demonstration: without an idempotency key, a crash between a side effect and its journal entry repeats the effect.",
-		func(s *durable.Payments) { s.Keyless = true }))
-	unrecorded = demonstration(samePath, oneLog("durable/no-step",
+		func(s *durable.Payments) { s.Keyless = true }), kit.Always(noticeOnce))
+	unrecorded = kit.Demonstration(oneLog("durable/no-step",
 		"A demonstration: a handler that makes calls outside its journaled steps diverges on replay.",
-		func(s *durable.Payments) { s.Unrecorded = true }))
+		func(s *durable.Payments) { s.Unrecorded = true }), kit.Always(samePath))
 )
-
-func demonstration(property string, s *harness.Scenario) *harness.Scenario {
-	s.Anomaly, s.Floors = fmt.Sprintf("always %q", property), nil
-	return s
-}
 
 func oneLog(name, doc string, choose func(s *durable.Payments)) *harness.Scenario {
 	s := scenario(name, doc, func(r *harness.Run) { buildPayments(r, choose) },
-		nemesis.OpKind{Kind: "pay", Weight: 10, Key: true, Arg: amount},
-		nemesis.OpKind{Kind: "pay-later", Weight: 3, Key: true, Arg: amount},
-		nemesis.OpKind{Kind: "pay-again", Weight: 3, Key: true, Arg: amount}, // with the key of the payment before
-		nemesis.OpKind{Kind: "statement", Weight: 2, Key: true, Arg: amount},
-		nemesis.OpKind{Kind: "close", Weight: 1, Key: true, Arg: amount},
-		nemesis.OpKind{Kind: "mistake", Weight: 1, Key: true, Arg: amount, Fails: true},
+		nemesis.OpKind{Kind: "pay", Weight: 10, Key: true, Arg: kit.UpTo(40)},
+		nemesis.OpKind{Kind: "pay-later", Weight: 3, Key: true, Arg: kit.UpTo(40)},
+		nemesis.OpKind{Kind: "pay-again", Weight: 3, Key: true, Arg: kit.UpTo(40)}, // with the key of the payment before
+		nemesis.OpKind{Kind: "statement", Weight: 2, Key: true, Arg: kit.UpTo(40)},
+		nemesis.OpKind{Kind: "close", Weight: 1, Key: true, Arg: kit.UpTo(40)},
+		nemesis.OpKind{Kind: "mistake", Weight: 1, Key: true, Arg: kit.UpTo(40), Fails: true},
 	)
 	s.Space.Keys = accounts
 	s.Judge = func(r *harness.Run) { r.State.(*payments).judge() }
 	fits := s.Fits
 	s.Fits = func(p nemesis.Plan) error { return cmp.Or(fits(p), amounts(p)) }
 	return s
-}
-
-func amount(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-	return strconv.Itoa(1 + below(40))
 }
 
 func amounts(p nemesis.Plan) error {

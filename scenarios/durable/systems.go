@@ -8,6 +8,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness/group"
 	"github.com/seedbed-sim/seedbed/models/durable"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -24,7 +25,7 @@ var (
 )
 
 func manySystems(name, property string, noticeFirst bool, doc string) *harness.Scenario {
-	s := space(name, nemesis.OpKind{Kind: "pay", Weight: 1, Key: true, Arg: amount})
+	s := space(name, nemesis.OpKind{Kind: "pay", Weight: 1, Key: true, Arg: kit.UpTo(40)})
 	s.Keys, s.Facts = accounts, nil
 	s.Faults = append(s.Faults,
 		nemesis.FaultKind{Kind: "pause", Count: nemesis.Range[int]{Min: 10, Max: 20}, Share: sim.Million},
@@ -32,7 +33,7 @@ func manySystems(name, property string, noticeFirst bool, doc string) *harness.S
 	)
 	s.Nodes = nemesis.Range[int]{Min: 3, Max: 6}
 	return &harness.Scenario{
-		Name: name, Doc: doc, Words: words, Anomaly: fmt.Sprintf("always %q", property), Space: s, Tail: 5 * time.Second,
+		Name: name, Doc: doc, Words: words, Anomaly: kit.Always(property), Space: s, Tail: 5 * time.Second,
 		Build: func(r *harness.Run) { buildSystems(r, property, noticeFirst) },
 		Fits:  amounts,
 	}

@@ -2,7 +2,6 @@
 package dynamo
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -11,7 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/models/dynamo"
 	"github.com/seedbed-sim/seedbed/models/gossip"
 	"github.com/seedbed-sim/seedbed/nemesis"
-	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -38,35 +37,35 @@ var (
 
 	changing = scenario("dynamo/ring", "Nodes join and leave the ring while clients write, and keys migrate to their new owners.", setup{sloppy: true, turns: true})
 
-	lastWriter = demonstration(scenario("dynamo/last-writer-wins",
+	lastWriter = violating(scenario("dynamo/last-writer-wins",
 		"A demonstration: last-writer-wins with skewed clocks discards one of two concurrent, acknowledged writes.",
 		setup{versions: dynamo.LastWriter, merges: true}), stays,
 		nemesis.FaultKind{Kind: "clock_jump", Count: nemesis.Range[int]{Min: 1, Max: 3}})
 
-	sloppy = demonstration(scenario("dynamo/sloppy",
+	sloppy = violating(scenario("dynamo/sloppy",
 		"A demonstration: sloppy quorums violate read-your-writes while owners are partitioned away.",
 		setup{sloppy: true, sessions: []string{ownReads}}), ownReads,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
-	sloppyReads = demonstration(scenario("dynamo/sloppy-reads",
+	sloppyReads = violating(scenario("dynamo/sloppy-reads",
 		"A demonstration: sloppy quorums violate monotonic reads while owners are partitioned away.",
 		setup{sloppy: true, sessions: []string{again}}), again,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
-	hasty = crowded(demonstration(scenario("dynamo/no-write-back",
+	hasty = crowded(violating(scenario("dynamo/no-write-back",
 		"A demonstration: without write-back, one read sees a write that only one owner has, and the next read misses it.",
 		setup{sessions: []string{ownReads, again}, hasty: true}), again,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 8, Max: 16}}))
 
-	explosion = demonstration(scenario("dynamo/explosion",
+	explosion = violating(scenario("dynamo/explosion",
 		"A demonstration: a single vector clock per key cannot tell which values a write supersedes, so siblings pile up.",
 		setup{versions: dynamo.Vectors}), apart)
 
-	resurrection = demonstration(scenario("dynamo/resurrection",
+	resurrection = violating(scenario("dynamo/resurrection",
 		"A demonstration: tombstones are collected while an owner is down, and its return resurrects deleted values.",
 		setup{versions: dynamo.LastWriter, grace: time.Second}), buried, goneForLong)
 
-	resurrectedSibling = demonstration(scenario("dynamo/resurrected-sibling",
+	resurrectedSibling = violating(scenario("dynamo/resurrected-sibling",
 		"A demonstration: collecting a tombstone also drops the key's vector clock, so a returning owner resurrects a deleted sibling.",
 		setup{grace: time.Second}), buried, goneForLong)
 
@@ -128,14 +127,11 @@ func scenario(name, doc string, c setup) *harness.Scenario {
 	}
 }
 
-// demonstration leaves a scenario only the faults that its anomaly takes, so that nothing else goes wrong.
-func demonstration(s *harness.Scenario, anomaly string, faults ...nemesis.FaultKind) *harness.Scenario {
-	s.Anomaly, s.Floors = fmt.Sprintf("always %q", anomaly), nil
-	s.Space.Faults, s.Space.Swarm, s.Space.Storms = faults, false, nemesis.Range[int]{}
+// violating makes s a minimal demonstration on a steady network.
+func violating(s *harness.Scenario, anomaly string, faults ...nemesis.FaultKind) *harness.Scenario {
 	s.Space.Facts = []string{"Accepted", "Kept", "Recovered"}
-	steady := netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: 2 * time.Millisecond, Max: 2 * time.Millisecond}}
-	s.Space.Links = []nemesis.Range[netsim.Link]{{Min: steady, Max: steady}}
-	return s
+	s.Space.Links = kit.SteadyLinks()
+	return kit.Minimal(s, kit.Always(anomaly), faults...)
 }
 
 // crowded has a scenario's faults and operations come close together: its anomaly takes a client that reads twice while a write is under way.

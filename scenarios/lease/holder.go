@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness/group"
 	"github.com/seedbed-sim/seedbed/models/lease"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -66,7 +67,7 @@ func (h *holder) work(number int, ops []nemesis.Op) {
 		if op.Kind == "look" {
 			h.look(op.Key)
 		} else {
-			h.update(op.Key, millis(op.Arg))
+			h.update(op.Key, kit.Millis(op.Arg))
 		}
 	}
 	for i := range int(h.run.Scenario.Tail/time.Second) - 3 {

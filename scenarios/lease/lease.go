@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -31,15 +32,15 @@ var (
 	election = withinLeases(scenario("lease/election",
 		"Leaders serve reads from memory while their lease lasts. Clock drift stays within the lease's margin.", setup{fences: true, leases: true}))
 
-	unfenced = demonstration(scenario("lease/unfenced",
+	unfenced = causedByOps(scenario("lease/unfenced",
 		"A demonstration: a store without fencing tokens accepts a write from a paused former lock holder.", setup{}),
 		`always "no update is lost"`, "pause", "oversleep")
 
-	checked = demonstration(scenario("lease/checked",
+	checked = causedByOps(scenario("lease/checked",
 		"A demonstration: a lock holder checks its lease, is paused, and writes after the lease has expired.", setup{checks: true}),
 		`always "no update is lost"`, "pause", "oversleep", "stall")
 
-	drifting = demonstration(scenario("lease/drift",
+	drifting = causedByOps(scenario("lease/drift",
 		"A demonstration: a leader with a slow clock still relies on its lease after a new leader is elected.", setup{fences: true, leases: true, drift: 60}),
 		`always "a session lasts for as long as its client counts on it"`, "drift", "cut")
 )
@@ -54,15 +55,15 @@ type setup struct {
 
 func scenario(name, doc string, c setup) *harness.Scenario {
 	s := group.Service{Protocol: members}.Scenario(name, doc,
-		nemesis.OpKind{Kind: "update", Weight: 24, Key: true, Arg: upTo(300)}, // with so long a thought between reading and writing
+		nemesis.OpKind{Kind: "update", Weight: 24, Key: true, Arg: kit.UpTo(300)}, // with so long a thought between reading and writing
 		nemesis.OpKind{Kind: "look", Weight: 4, Key: true},
-		nemesis.OpKind{Kind: "pause", Weight: 3, Key: true, Arg: upTo(250)}, // of whoever holds the lock, for so many percent of a TTL
-		nemesis.OpKind{Kind: "cut", Weight: 4, Key: true, Arg: upTo(250)},   // likewise, from the service but not from the store
-		nemesis.OpKind{Kind: "oversleep", Weight: 3, Key: true},             // a pause until the next holder is at work
-		nemesis.OpKind{Kind: "stall", Weight: 1, Key: true},                 // a pause for two TTLs, when the holder is about to write
-		nemesis.OpKind{Kind: "crash", Weight: 1, Arg: upTo(2000)},
+		nemesis.OpKind{Kind: "pause", Weight: 3, Key: true, Arg: kit.UpTo(250)}, // of whoever holds the lock, for so many percent of a TTL
+		nemesis.OpKind{Kind: "cut", Weight: 4, Key: true, Arg: kit.UpTo(250)},   // likewise, from the service but not from the store
+		nemesis.OpKind{Kind: "oversleep", Weight: 3, Key: true},                 // a pause until the next holder is at work
+		nemesis.OpKind{Kind: "stall", Weight: 1, Key: true},                     // a pause for two TTLs, when the holder is about to write
+		nemesis.OpKind{Kind: "crash", Weight: 1, Arg: kit.UpTo(2000)},
 		nemesis.OpKind{Kind: "drift", Weight: 2, Arg: eitherWay(cmp.Or(c.drift, 10))}, // of the client's clock, until it drifts otherwise
-		nemesis.OpKind{Kind: "reboot", Weight: 2, Arg: upTo(50)},                      // of the store
+		nemesis.OpKind{Kind: "reboot", Weight: 2, Arg: kit.UpTo(50)},                  // of the store
 	)
 	s.Space.Keys = []string{"a", "b"}
 	s.Space.ClientLinks = []nemesis.Range[netsim.Link]{{
@@ -91,23 +92,17 @@ func withinLeases(s *harness.Scenario) *harness.Scenario {
 	return s
 }
 
-// demonstration is a scenario that shows one thing, for which this is all that need happen to anybody.
-func demonstration(s *harness.Scenario, anomaly string, causes ...string) *harness.Scenario {
-	s.Anomaly, s.Linear = anomaly, nil
-	s.Space.Faults, s.Space.Storms, s.Space.Budget, s.Floors = nil, nemesis.Range[int]{}, nemesis.Budget{}, nil
+// causedByOps makes s a demonstration without faults, whose only operations are updates and the given causes.
+func causedByOps(s *harness.Scenario, anomaly string, causes ...string) *harness.Scenario {
+	s.Linear, s.Space.Faults, s.Space.Storms, s.Space.Budget = nil, nil, nemesis.Range[int]{}, nemesis.Budget{}
 	s.Space.Facts = slices.DeleteFunc(slices.Clone(s.Space.Facts), func(fact string) bool { return fact == "Truncated" })
 	s.Facts = []string{"Applied", "BecameFollower", "BecamePreCandidate", "Opened", "Ended", "Queued", "Granted", "Left"}
 	s.Space.OpKinds = slices.DeleteFunc(s.Space.OpKinds, func(k nemesis.OpKind) bool { return k.Kind != "update" && !slices.Contains(causes, k.Kind) })
-	return s
-}
-
-// upTo draws a number, of milliseconds unless it says otherwise.
-func upTo(most int) func(nemesis.Op, []nemesis.Op, func(int) int) string {
-	return func(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string { return strconv.Itoa(1 + below(most)) }
+	return kit.Demonstration(s, anomaly)
 }
 
 // eitherWay draws a number of percent, which may be negative.
-func eitherWay(most int) func(nemesis.Op, []nemesis.Op, func(int) int) string {
+func eitherWay(most int) kit.Draw {
 	return func(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 		return strconv.Itoa(below(2*most+1) - most)
 	}

@@ -3,13 +3,13 @@ package lease
 import (
 	"cmp"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -37,7 +37,7 @@ func (s *strikes) schedule() {
 }
 
 func (s *strikes) strike(op nemesis.Op, client sim.NodeID) {
-	end := min(clock.Time(op.At+s.ttl*time.Duration(number(op.Arg))/100), s.run.QuietFrom()) // of pauses and cuts
+	end := min(clock.Time(op.At+s.ttl*time.Duration(kit.Number(op.Arg))/100), s.run.QuietFrom()) // of pauses and cuts
 	switch op.Kind {
 	case "pause":
 		s.run.World.At(end, s.pause(cmp.Or(s.watch.atWork(op.Key), client)))
@@ -51,14 +51,14 @@ func (s *strikes) strike(op nemesis.Op, client sim.NodeID) {
 	case "cut":
 		cut(s.run, cmp.Or(s.watch.atWork(op.Key), client), end)
 	case "crash":
-		s.run.CrashFor(client, op.At, millis(op.Arg))
+		s.run.CrashFor(client, op.At, kit.Millis(op.Arg))
 	case "drift":
-		drift(s.run, client, number(op.Arg))
+		drift(s.run, client, kit.Number(op.Arg))
 	case "reboot":
 		if len(s.asleep) > 0 {
-			s.reboot = millis(op.Arg)
+			s.reboot = kit.Millis(op.Arg)
 		} else {
-			s.run.CrashFor(s.store, op.At, millis(op.Arg))
+			s.run.CrashFor(s.store, op.At, kit.Millis(op.Arg))
 		}
 	}
 }
@@ -120,12 +120,4 @@ func cut(r *harness.Run, client sim.NodeID, end clock.Time) {
 func drift(r *harness.Run, client sim.NodeID, percent int) {
 	r.World.Fault(told(fmt.Sprintf("ClockDrift{%s %+d%%}", client, percent)))
 	r.World.Clock(client, func(s *clock.Skew, now clock.Time) { s.SetDrift(now, int64(percent)*10_000) })
-}
-
-func millis(text string) time.Duration { return time.Duration(number(text)) * time.Millisecond }
-
-// number is that of an argument, which Scenario.Fits has looked at; 0 if there is none.
-func number(text string) int {
-	n, _ := strconv.Atoi(text)
-	return n
 }

@@ -185,7 +185,7 @@ func (k *payments) goAway(part int, cluster olep.Cluster) {
 		}
 	})
 	r.Liveness("accounts go on while others are away", harness.Progress{
-		Budget: limitsOf(r.Plan).budget,
+		Budget: singleCopyLimits(r.Plan).Budget,
 		Await: func() (progress uint64, done bool) {
 			progress = k.away.progress()
 			done = k.away.answered == r.Plan.Clients && len(k.away.have) == len(k.away.payments)

@@ -26,7 +26,7 @@ var load = &harness.Scenario{
 		cluster := olep.Cluster{Partitions: 4, Hosts: func(int) []sim.NodeID { return r.Servers() }}
 		client := olep.ClientConfig{Cluster: cluster, Patient: r.Plan.Duration}
 		buildOlep(r, choice{
-			limits:    limitsOf(r.Plan),
+			limits:    singleCopyLimits(r.Plan),
 			broker:    olep.BrokerConfig{Cluster: cluster},
 			client:    client,
 			consumer:  olep.ConsumerConfig{ClientConfig: client, Group: "g", Max: 256},

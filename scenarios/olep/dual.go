@@ -126,7 +126,7 @@ const (
 )
 
 func buildDual(r *harness.Run, c olep.ApplicationConfig) {
-	c.Databases, c.Retry = []sim.NodeID{rowsNode, indexNode}, limitsOf(r.Plan).retry
+	c.Databases, c.Retry = []sim.NodeID{rowsNode, indexNode}, singleCopyLimits(r.Plan).Retry
 	k := &dual{
 		run: r, config: c, same: checkers.NewConvergence[string](r.Checks),
 		stored: [2]map[string][]string{{}, {}},
@@ -164,7 +164,7 @@ func buildDual(r *harness.Run, c olep.ApplicationConfig) {
 
 	done := func() bool { return idle() && !k.busy() }
 	name, wait := "applications have nothing left to write", harness.Progress{
-		Budget:  limitsOf(r.Plan).budget,
+		Budget:  singleCopyLimits(r.Plan).Budget,
 		Await:   func() (progress uint64, ok bool) { return k.count(), done() },
 		Waiting: func() string { return "some operations are still in progress" },
 		Nothing: k.unwritten,
@@ -183,7 +183,7 @@ func (k *dual) client(p *sim.Proc, number int, ops []nemesis.Op) {
 	for i, op := range k.run.Due(p, ops) {
 		m := &olep.Save{ID: p.Rand().Uint64(), Record: document(op)}
 		o := p.Op(olep.Entry{Record: m.Record})
-		answer, ok := p.Call(indexNode+sim.NodeID(1+(number+i)%applications), m, 5*limitsOf(k.run.Plan).retry, func(a sim.Message) bool {
+		answer, ok := p.Call(indexNode+sim.NodeID(1+(number+i)%applications), m, 5*singleCopyLimits(k.run.Plan).Retry, func(a sim.Message) bool {
 			s, ok := a.(*olep.Saved)
 			return ok && s.ID == m.ID
 		})

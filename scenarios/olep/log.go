@@ -3,6 +3,7 @@ package olep
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -76,10 +78,10 @@ var logOps = []nemesis.OpKind{
 	{Kind: "append", Weight: 20, Key: true, Arg: batchLength},
 	{Kind: "delete", Weight: 4, Key: true},
 	{Kind: "read", Weight: 4, Key: true, Arg: anywhere},
-	{Kind: "refuse", Weight: 2, Key: true, Arg: anyWrong},
-	{Kind: "restart", Weight: 2, Arg: absence},
-	{Kind: "crash-consumer", Weight: 3, Arg: absence},
-	{Kind: "pause-consumer", Weight: 3, Arg: absence},
+	{Kind: "refuse", Weight: 2, Key: true, Arg: kit.OneOf(wrongs)},
+	{Kind: "restart", Weight: 2, Arg: kit.Downtime},
+	{Kind: "crash-consumer", Weight: 3, Arg: kit.Downtime},
+	{Kind: "pause-consumer", Weight: 3, Arg: kit.Downtime},
 }
 
 // space has clients that are as far from brokers as these are from each other, so that requests come late and twice.
@@ -165,17 +167,8 @@ func anywhere(_ nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
 	return strconv.Itoa(1 + below(1+3*len(earlier)))
 }
 
-// absence is how long somebody is away, in milliseconds. What is short is over before a group notices.
-func absence(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-	return strconv.Itoa(1 + below(10<<below(10)))
-}
-
 // wrongs are the ways to be refused.
 var wrongs = []string{"size", "batch", "tombstone", "empty", "partition", "beyond"}
-
-func anyWrong(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-	return wrongs[below(len(wrongs))]
-}
 
 // fits refuses arguments that are none.
 func fits(p nemesis.Plan) error {
@@ -184,12 +177,7 @@ func fits(p nemesis.Plan) error {
 		case "delete":
 			return true
 		case "refuse":
-			for _, w := range wrongs {
-				if w == op.Arg {
-					return true
-				}
-			}
-			return false
+			return slices.Contains(wrongs, op.Arg)
 		}
 		if op.Kind == "append" {
 			_, _, ok := parseBatch(op.Arg)
@@ -205,13 +193,13 @@ type choice struct {
 	broker    olep.BrokerConfig
 	client    olep.ClientConfig
 	consumer  olep.ConsumerConfig
-	limits    limits
+	limits    kit.Limits
 	consumers int
 	shared    bool   // clients share names in pairs, and fence each other
 	anonymous []bool // by client, from 1: it is not idempotent
 }
 
-func draw(r *harness.Run, cluster olep.Cluster, l limits) choice {
+func draw(r *harness.Run, cluster olep.Cluster, l kit.Limits) choice {
 	d := sim.NewStream(r.Plan.Seed, "olep config")
 	c := choice{limits: l, consumers: 1 + int(d.Below(3)), shared: d.Chance(sim.Million / 3)}
 	for range r.Plan.Clients + 1 {
@@ -224,7 +212,7 @@ func draw(r *harness.Run, cluster olep.Cluster, l limits) choice {
 		Compact:    []int{0, 8, 8, 40}[d.Below(4)],
 		Tombstones: d.Between(100*time.Millisecond, 2*time.Second),
 	}
-	c.client = l.asking(cluster, r.Plan)
+	c.client = clientConfig(l, cluster, r.Plan)
 	c.consumer = olep.ConsumerConfig{
 		ClientConfig: c.client, Group: "g", Max: []int{4, 16, 64}[d.Below(3)], Work: d.Between(0, 20*time.Millisecond),
 		Heartbeat: 300 * time.Millisecond,
@@ -236,7 +224,7 @@ func draw(r *harness.Run, cluster olep.Cluster, l limits) choice {
 func single(r *harness.Run) choice {
 	d := sim.NewStream(r.Plan.Seed, "olep partitions")
 	partitions := 1 + int(d.Below(3))
-	return draw(r, spread(partitions, r.Plan.Nodes), limitsOf(r.Plan))
+	return draw(r, spread(partitions, r.Plan.Nodes), singleCopyLimits(r.Plan))
 }
 
 // raftMember is a Raft member as the log of a machine.
@@ -295,7 +283,7 @@ func buildOlep(r *harness.Run, c choice) {
 	}
 	for i, op := range r.Plan.Ops {
 		consumer := first + sim.NodeID(i%c.consumers)
-		switch away := awayFor(op); op.Kind {
+		switch away := kit.Millis(op.Arg); op.Kind {
 		case "restart":
 			r.CrashFor(r.Plan.ClientNode(op.Client), op.At, away)
 		case "crash-consumer":
@@ -305,7 +293,7 @@ func buildOlep(r *harness.Run, c choice) {
 		}
 	}
 
-	budget := c.limits.budget + 3*c.broker.Session
+	budget := c.limits.Budget + 3*c.broker.Session
 	tail := r.TailOps(idle)
 	tail.Budget = budget
 	r.Liveness("operations in the quiet tail succeed", tail)
@@ -328,11 +316,6 @@ func buildOlep(r *harness.Run, c choice) {
 		},
 		Waiting: check.overdue,
 	}.After(tail))
-}
-
-func awayFor(op nemesis.Op) time.Duration {
-	n, _ := strconv.Atoi(op.Arg)
-	return time.Duration(n) * time.Millisecond
 }
 
 // Op is an operation of the log service's clients.

@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -45,7 +46,7 @@ var paymentAccounts = []string{"a", "b", "c", "d", "e", "f"}
 func paymentsSpace() nemesis.Space {
 	s := logSpace()
 	s.Nodes = nemesis.Range[int]{Min: 8, Max: 16}
-	amount := func(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string { return strconv.Itoa(1 + below(40)) }
+	amount := kit.UpTo(40)
 	s.OpKinds = []nemesis.OpKind{
 		{Kind: "pay", Weight: 22, Key: true, Arg: amount},
 		{Kind: "pay-signed", Weight: 8, Key: true, Arg: amount},           // by one to three others
@@ -146,7 +147,7 @@ func buildPayments(r *harness.Run) {
 	}
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) { k.client(p, client, number, ops) })
 
-	budget := limitsOf(r.Plan).budget
+	budget := singleCopyLimits(r.Plan).Budget
 	tail := r.TailOps(idle)
 	tail.Budget = budget
 	ops := tail.Await

@@ -24,7 +24,7 @@ func spread(partitions, brokers int) olep.Cluster {
 
 // asking is how clients ask a log with one copy of each partition.
 func asking(r *harness.Run, c olep.Cluster) olep.ClientConfig {
-	return limitsOf(r.Plan).asking(c, r.Plan)
+	return clientConfig(singleCopyLimits(r.Plan), c, r.Plan)
 }
 
 // hasty is asking, but in some runs all give up soon.
@@ -89,7 +89,7 @@ func viewClients(
 	watchPositions(r, views...)
 	watchHalts(r)
 	idle := r.SpawnClients(body)
-	budget := limitsOf(r.Plan).budget
+	budget := singleCopyLimits(r.Plan).Budget
 	tail := r.TailOps(idle)
 	tail.Budget = budget
 	r.Liveness("operations in the quiet tail succeed", tail)

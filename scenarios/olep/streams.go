@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -53,7 +54,7 @@ func streamScenario(g olep.Guarantee) *harness.Scenario {
 	if g == olep.AtLeastOnce {
 		s.Name = "olep/stream-at-least-once"
 		s.Doc = "A demonstration: writing state, output and offset non-atomically counts records twice when a task fails over."
-		s.Anomaly = `always "` + countsExact + `"`
+		s.Anomaly = kit.Always(countsExact)
 		s.Facts = []string{"ProducerOpened", "DuplicateSuppressed"}
 	}
 	return s
@@ -164,7 +165,7 @@ func buildStreams(r *harness.Run, g olep.Guarantee) {
 	}
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) { k.client(p, client, number, ops) })
 
-	budget := limitsOf(r.Plan).budget + 3*broker.Session
+	budget := singleCopyLimits(r.Plan).Budget + 3*broker.Session
 	tail := r.TailOps(idle)
 	tail.Budget = budget
 	r.Liveness("operations in the quiet tail succeed", tail)

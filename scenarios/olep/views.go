@@ -193,7 +193,7 @@ func buildViews(r *harness.Run) {
 	}
 
 	// A view that begins anew at last goes through all records.
-	budget := limitsOf(r.Plan).budget + time.Duration(16*len(r.Plan.Ops))*slowest/10
+	budget := singleCopyLimits(r.Plan).Budget + time.Duration(16*len(r.Plan.Ops))*slowest/10
 	tail := r.TailOps(idle)
 	tail.Budget = budget
 	r.Liveness("operations in the quiet tail succeed", tail)
@@ -361,7 +361,9 @@ func (k *shop) compare(v *shopView, view *olep.View, s *olep.Store) {
 		k.lagged.Hold()
 	}
 	if v.jumped > 0 {
-		k.goesOn.Check(through+1 >= v.jumped, func() string { return fmt.Sprintf("%s is at %d, but should have resumed at %d", v.id, through, v.jumped) })
+		k.goesOn.Check(through+1 >= v.jumped, func() string {
+			return fmt.Sprintf("%s is at %d, but should have resumed at %d", v.id, through, v.jumped)
+		})
 	}
 	want, loose := k.fold(v.kind, olep.Version(s), through, v.gaps)
 	has := lines(view.Contents())

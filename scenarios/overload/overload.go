@@ -3,41 +3,41 @@ package overload
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/service"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // Scenarios are those of services. Each that stays down is followed by what brings it back.
 func Scenarios() []*harness.Scenario {
 	return []*harness.Scenario{
-		demonstration("overload/retry-storm", "A demonstration: retries keep a service overloaded after the surge has ended.", surge, alone),
-		demonstration("overload/backoff", "A demonstration: backoff alone does not end a retry storm, because new users keep arriving.", surge, alone.with(backoffs)),
+		collapsing("overload/retry-storm", "A demonstration: retries keep a service overloaded after the surge has ended.", surge, alone),
+		collapsing("overload/backoff", "A demonstration: backoff alone does not end a retry storm, because new users keep arriving.", surge, alone.with(backoffs)),
 		scenario("overload/retry-budget", "Successful requests refill a retry budget, which bounds retries.", surge, alone.with(backoffs, budgets)),
 		scenario("overload/breaker", "A circuit breaker rejects requests until the queue has drained.", surge, alone.with(breakers)),
 
-		demonstration("overload/cold-cache", "A demonstration: an overloaded store never manages to warm the cache that it depends on.", cold, cached),
+		collapsing("overload/cold-cache", "A demonstration: an overloaded store never manages to warm the cache that it depends on.", cold, cached),
 		scenario("overload/cold-cache-limit", "A store that limits admission to its capacity warms the cache.", cold, cached.with(anyLimit)),
 
-		demonstration("overload/slow-machine", "A demonstration: one slow machine ties up all of a service's workers, and retries sustain the overload after it recovers.", slow, behind),
-		servingOthers(demonstration("overload/one-breaker", "A demonstration: a circuit breaker shared by all machines turns one slow machine into a full outage.",
+		collapsing("overload/slow-machine", "A demonstration: one slow machine ties up all of a service's workers, and retries sustain the overload after it recovers.", slow, behind),
+		servingOthers(collapsing("overload/one-breaker", "A demonstration: a circuit breaker shared by all machines turns one slow machine into a full outage.",
 			slow, behind.with(oneBreaker), goesOn)),
 		servingOthers(scenario("overload/slow-machine-avoided", "Callers detect the slow machine and route around it.", slow, behind.with(manyBreakers))),
 
-		demonstration("overload/lost-machine", "A demonstration: the load of one lost machine crashes the others, and each machine that restarts is overwhelmed in turn.", loss(20), mortal),
+		collapsing("overload/lost-machine", "A demonstration: the load of one lost machine crashes the others, and each machine that restarts is overwhelmed in turn.", loss(20), mortal),
 		scenario("overload/lost-machine-shed", "Machines shed excess load, lowest priority first.", loss(20), mortal.with(limit, priorities)),
 
-		demonstration("overload/deploy", "A demonstration: a deploy halves a service's capacity, and the resulting backlog never drains.", loss(50), alone),
+		collapsing("overload/deploy", "A demonstration: a deploy halves a service's capacity, and the resulting backlog never drains.", loss(50), alone),
 		scenario("overload/deploy-newest-first", "Serving the newest request first, with bounded queueing time, drains the backlog.", loss(50), alone.with(newestFirst)),
 
-		demonstration("overload/failover", "A demonstration: half of the store is lost, and retries in three tiers of services overload the rest.", loss(50), chain),
+		collapsing("overload/failover", "A demonstration: half of the store is lost, and retries in three tiers of services overload the rest.", loss(50), chain),
 		scenario("overload/failover-deadlines", "Services propagate deadlines and drop work whose caller has timed out.", loss(50), chain.with(deadlines)),
 
-		demonstration("overload/hedging", "A demonstration: hedged requests double the load just when the service is overloaded.", surge, hedging),
+		collapsing("overload/hedging", "A demonstration: hedged requests double the load just when the service is overloaded.", surge, hedging),
 		scenario("overload/hedging-budget", "Hedged requests are limited by a budget that successful requests refill.", surge, hedging.with(budgets)),
 
 		anything("overload/defended", "Three services with every defense recover from any combination of faults.", defended),
@@ -85,12 +85,12 @@ func scenario(name, doc string, trouble nemesis.FaultKind, system system) *harne
 	}
 }
 
-// demonstration is a scenario that shows an anomaly: goodput does not come back, or what else it names.
-func demonstration(name, doc string, trouble nemesis.FaultKind, system system, anomaly ...string) *harness.Scenario {
+// collapsing is a demonstration in which goodput never recovers, or the given invariant is violated.
+func collapsing(name, doc string, trouble nemesis.FaultKind, system system, anomaly ...string) *harness.Scenario {
 	s := scenario(name, doc, trouble, system)
-	s.Anomaly = fmt.Sprintf("eventually %q", back)
+	s.Anomaly = kit.Eventually(back)
 	if len(anomaly) > 0 {
-		s.Anomaly = fmt.Sprintf("always %q", anomaly[0])
+		s.Anomaly = kit.Always(anomaly[0])
 	}
 	return s
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/sharedlog"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -37,16 +38,16 @@ func (o Op) String() string {
 }
 
 // clients adds the plan's clients, and demands that the log works again once faults are over.
-func (k *check) clients(open func(p *sim.Proc) sharedlog.Log, l limits) {
+func (k *check) clients(open func(p *sim.Proc) sharedlog.Log, l kit.Limits) {
 	r := k.run
-	k.patience = l.patience
+	k.patience = l.Deadline
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) { k.client(p, open(p), number, ops) })
 	disturb(r)
 	tail := r.TailOps(idle)
-	tail.Budget = l.budget
+	tail.Budget = l.Budget
 	r.Liveness("operations in the quiet tail succeed", tail)
 	r.Liveness("readers come to the end", harness.Progress{
-		Budget: l.budget,
+		Budget: l.Budget,
 		Await: func() (progress uint64, done bool) {
 			done = true
 			for _, id := range k.readers {
@@ -78,9 +79,9 @@ func (k *check) client(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis
 		}
 		switch op.Kind {
 		case "append", "append-next":
-			k.append(p, log, op.Kind == "append-next", records(client, i, number(op)))
+			k.append(p, log, op.Kind == "append-next", records(client, i, kit.Number(op.Arg)))
 		case "read":
-			k.read(p, log, sharedlog.Position(number(op)), trimmed)
+			k.read(p, log, sharedlog.Position(kit.Number(op.Arg)), trimmed)
 		case "tail":
 			k.tail(p, log)
 		case "trim", "trim-tail":
@@ -88,7 +89,7 @@ func (k *check) client(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis
 			if op.At+3*k.patience > k.run.Plan.Duration {
 				continue
 			}
-			before := 1 + sharedlog.Position(number(op))%k.frontier()
+			before := 1 + sharedlog.Position(kit.Number(op.Arg))%k.frontier()
 			if op.Kind == "trim-tail" {
 				if before = k.awaitReaders(p); p.Elapsed() >= k.run.Plan.Duration {
 					continue // the wait has lasted into the quiet tail, whose appends must not be trimmed under their writers

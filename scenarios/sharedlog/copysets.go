@@ -43,12 +43,12 @@ func copysetSpace() nemesis.Space {
 
 func buildCopysets(r *harness.Run) {
 	d := sim.NewStream(r.Plan.Seed, "sharedlog copysets config")
-	servers, l := r.Servers(), limitsOf(r.Plan)
+	servers, l := r.Servers(), syncedLimits(r.Plan)
 	storage := servers[1+sequencers : len(servers)-followers]
 	c := sharedlog.CopysetConfig{
 		Auxiliary: servers[0], Sequencers: servers[1 : 1+sequencers], Storage: storage,
 		Copies: copiesOf(r, 2+int(d.Below(uint64(len(storage)-1)/2)), len(storage)),
-		Retry:  l.retry, Deadline: l.patience, Patient: r.Plan.Duration,
+		Retry:  l.Retry, Deadline: l.Deadline, Patient: r.Plan.Duration,
 	}
 	k := watch(r, false)
 	watchCopysets(r)

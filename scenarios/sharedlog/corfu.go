@@ -8,6 +8,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/sharedlog"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -39,7 +40,7 @@ var skippedHoles = &harness.Scenario{
 	Name:    "sharedlog/skipped-holes",
 	Words:   words,
 	Doc:     "A demonstration: readers that skip a hole without filling it miss the entry that its writer stores later.",
-	Anomaly: `always "` + holesStay + `"`,
+	Anomaly: kit.Always(holesStay),
 	Space:   space("sharedlog/skipped-holes"),
 	Tail:    8 * time.Second,
 	Fits:    fits,
@@ -65,9 +66,9 @@ func buildCorfu(r *harness.Run, skipHoles bool) {
 	d := sim.NewStream(r.Plan.Seed, "sharedlog config")
 	servers := r.Servers()
 	c := sharedlog.Layout(servers[:len(servers)-followers], copiesOf(r, 2+int(d.Below(2)), len(servers)-followers-1))
-	l := limitsOf(r.Plan)
-	c.Retry, c.Writing, c.Mend = l.retry, d.Between(0, l.retry), d.Between(l.retry, 2*time.Second)
-	c.Deadline, c.Patient, c.SkipHoles = l.patience, r.Plan.Duration, skipHoles
+	l := syncedLimits(r.Plan)
+	c.Retry, c.Writing, c.Mend = l.Retry, d.Between(0, l.Retry), d.Between(l.Retry, 2*time.Second)
+	c.Deadline, c.Patient, c.SkipHoles = l.Deadline, r.Plan.Duration, skipHoles
 	k := watch(r, skipHoles)
 	watchStorage(r)
 	open := func(p *sim.Proc) sharedlog.Log { return sharedlog.NewClient(p, c) }
@@ -83,16 +84,7 @@ func buildCorfu(r *harness.Run, skipHoles bool) {
 	}
 }
 
-// limits are how long things may take.
-type limits struct {
-	retry    time.Duration // a node has this long to answer
-	patience time.Duration // a client tries an operation so long
-	budget   time.Duration // once everything is healed, things may stand still so long before they go on
-}
-
-// limitsOf has a node answer after a sync or two. Whoever is to begin at a certain time may be late by as long as there were
-// faults, since its clock may have stood still.
-func limitsOf(p nemesis.Plan) limits {
-	retry := 50*time.Millisecond + 2*max(p.Link.Slowest(), p.ClientLink.Slowest()) + 2*p.Disk.SyncMax
-	return limits{retry: retry, patience: 10*retry + time.Second, budget: 40*retry + 10*time.Second + p.Duration}
+// syncedLimits allow a node two syncs before it responds.
+func syncedLimits(p nemesis.Plan) kit.Limits {
+	return kit.NewLimits(p, 50*time.Millisecond+2*max(p.Link.Slowest(), p.ClientLink.Slowest())+2*p.Disk.SyncMax, 40)
 }

@@ -10,21 +10,22 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // ops are what clients do, and what is done to them: as they write to storage nodes themselves, much depends on writers that are
 // slow, cut off or gone.
 var ops = []nemesis.OpKind{
-	{Kind: "append", Weight: 20, Arg: howMany},
-	{Kind: "append-next", Weight: 5, Arg: howMany},
+	{Kind: "append", Weight: 20, Arg: kit.UpTo(4)},
+	{Kind: "append-next", Weight: 5, Arg: kit.UpTo(4)},
 	{Kind: "read", Weight: 4, Arg: anywhere},
 	{Kind: "tail", Weight: 3},
 	{Kind: "trim", Weight: 3, Arg: anywhere},
-	{Kind: "refuse", Weight: 1, Arg: anyWrong, Fails: true},
-	{Kind: "restart", Weight: 2, Arg: absence},
-	{Kind: "pause", Weight: 4, Arg: absence},
-	{Kind: "cut-off", Weight: 3, Arg: absence},
+	{Kind: "refuse", Weight: 1, Arg: kit.OneOf(wrongs), Fails: true},
+	{Kind: "restart", Weight: 2, Arg: kit.Downtime},
+	{Kind: "pause", Weight: 4, Arg: kit.Downtime},
+	{Kind: "cut-off", Weight: 3, Arg: kit.Downtime},
 }
 
 // withExtremes adds legal extremes: unusual numbers of copies, and trims of all that there is, which leave storage nodes
@@ -69,26 +70,12 @@ func space(name string) nemesis.Space {
 	return s.OnAnyDisk()
 }
 
-// howMany records an entry has.
-func howMany(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-	return strconv.Itoa(1 + below(4))
-}
-
 func anywhere(_ nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
 	return strconv.Itoa(1 + below(1+len(earlier)))
 }
 
-// absence is how long somebody is away, in milliseconds.
-func absence(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-	return strconv.Itoa(1 + below(10<<below(10)))
-}
-
 // wrongs are the ways to be refused.
 var wrongs = []string{"empty", "large", "zero", "beyond", "trim-beyond"}
-
-func anyWrong(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-	return wrongs[below(len(wrongs))]
-}
 
 func argsFit(p nemesis.Plan) error {
 	return harness.ArgsAre(p, "a number from 1 to 100000, or a kind of invalid request", func(op nemesis.Op) bool {
@@ -96,31 +83,18 @@ func argsFit(p nemesis.Plan) error {
 		case "tail", "trim-tail":
 			return true
 		case "refuse":
-			for _, w := range wrongs {
-				if w == op.Arg {
-					return true
-				}
-			}
-			return false
+			return slices.Contains(wrongs, op.Arg)
 		}
 		n, err := strconv.Atoi(op.Arg)
 		return err == nil && 1 <= n && n <= 100_000
 	})
 }
 
-// number is that of an operation's argument.
-func number(op nemesis.Op) int {
-	n, _ := strconv.Atoi(op.Arg)
-	return n
-}
-
-func awayFor(op nemesis.Op) time.Duration { return time.Duration(number(op)) * time.Millisecond }
-
 // disturb does to clients what the plan has for them.
 func disturb(r *harness.Run) {
 	d := sim.NewStream(r.Plan.Seed, "sharedlog cuts")
 	for _, op := range r.Plan.Ops {
-		client, away := r.Plan.ClientNode(op.Client), min(awayFor(op), r.Plan.Duration-op.At)
+		client, away := r.Plan.ClientNode(op.Client), min(kit.Millis(op.Arg), r.Plan.Duration-op.At)
 		switch op.Kind {
 		case "restart":
 			r.CrashFor(client, op.At, away)
