@@ -36,8 +36,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/harness/measure"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/studies"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -56,7 +56,7 @@ func Main(list ...*harness.Scenario) { Program{Scenarios: list}.Main() }
 // Program is what a command line is over.
 type Program struct {
 	Scenarios []*harness.Scenario
-	Studies   []*studies.Study // without any there is no command for them
+	Studies   []*measure.Study // without any there is no command for them
 	Commands  []Command        // besides those of this package
 
 	// Open makes a scenario of a file whose name ends in .yaml, which is given wherever there may be the name of a scenario. What it
@@ -77,9 +77,9 @@ func (p Program) Main() {
 	os.Exit(p.run(os.Args[1:], os.Stdout, os.Stderr, harness.NewRegistry(p.Scenarios...)))
 }
 
-// Run is Main without its process: it returns the exit code. Only a run that hangs for scenarios.StuckAfter still ends the
+// Run is Main without its process: it returns the exit code. Only a run that hangs for harness.StuckAfter still ends the
 // process, since nothing else can end it.
-func Run(args []string, stdout, stderr io.Writer, registry *harness.Registry, list ...*studies.Study) int {
+func Run(args []string, stdout, stderr io.Writer, registry *harness.Registry, list ...*measure.Study) int {
 	return Program{Studies: list}.run(args, stdout, stderr, registry)
 }
 
@@ -105,7 +105,7 @@ type app struct {
 	name           string // of the program, for texts
 	again          string // what to type to call it, for lines that repeat something
 	registry       *harness.Registry
-	studies        []*studies.Study
+	studies        []*measure.Study
 	stdout, stderr io.Writer
 	code           int // what the command came to, unless it returned an error
 }

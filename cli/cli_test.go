@@ -19,8 +19,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/harness/measure"
 	"github.com/seedbed-sim/seedbed/nemesis"
-	"github.com/seedbed-sim/seedbed/studies"
 )
 
 func TestMain(m *testing.M) {
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 			cli.Program{Scenarios: doubtful(), Commands: commands}.Main()
 		},
 		"seedbed-studies": func() {
-			cli.Program{Scenarios: toys(), Studies: []*studies.Study{dice}}.Main()
+			cli.Program{Scenarios: toys(), Studies: []*measure.Study{dice}}.Main()
 		},
 	})
 }

@@ -106,9 +106,9 @@ func (player) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 	}
 }
 
-var pingPong = &scenarios.Scenario{
+var pingPong = &harness.Scenario{
 	Name: "ping/pong", Doc: "Two nodes play.", Space: nemesis.DefaultSpace("ping/pong"),
-	Build: func(r *scenarios.Run) {
+	Build: func(r *harness.Run) {
 		r.AddServers(func(sim.NodeID) sim.Node { return player{} })
 		r.World.Watch(func(s *sim.Step) { r.Checks.Always("balls have a name").Check(s.Payload != "", func() string { return "none" }) })
 	},

@@ -13,9 +13,9 @@ import (
 	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/harness/measure"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
-	"github.com/seedbed-sim/seedbed/studies"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -33,7 +33,7 @@ list the studies. Each study has its own flags; see its --help.`,
 			if len(args) == 0 {
 				return nil
 			}
-			_, err := studies.Find(a.studies, args[0])
+			_, err := measure.Find(a.studies, args[0])
 			return err
 		},
 		RunE: func(*cobra.Command, []string) error {
@@ -50,7 +50,7 @@ list the studies. Each study has its own flags; see its --help.`,
 	return c
 }
 
-func (a *app) oneStudy(s *studies.Study) *cobra.Command {
+func (a *app) oneStudy(s *measure.Study) *cobra.Command {
 	c := &cobra.Command{
 		Use:   s.Name + " [flags]",
 		Short: s.Doc,
@@ -99,7 +99,7 @@ func (a *app) oneStudy(s *studies.Study) *cobra.Command {
 }
 
 // study runs a design with a bar, on a terminal.
-func (a *app) study(s *studies.Study, d *studies.Design, first, count uint64, workers int) (*studies.Result, error) {
+func (a *app) study(s *measure.Study, d *measure.Design, first, count uint64, workers int) (*measure.Result, error) {
 	ctx, stop := interruptContext()
 	defer stop()
 	done := func(int, int) {}
@@ -125,7 +125,7 @@ func plotFile(text string) (string, error) {
 }
 
 // printStudy prints a table: what was measured, with half the width of the interval, and below it what a source has.
-func (a *app) printStudy(r *studies.Result) error {
+func (a *app) printStudy(r *measure.Result) error {
 	d := r.Design
 	t := cmdline.Table{Right: len(d.Labels) + 2*len(d.Columns)}
 	head := append([]string{}, d.Labels...)
@@ -175,7 +175,7 @@ type studyJSON struct {
 	Study   string           `json:"study"`
 	First   uint64           `json:"first_seed,string"`
 	Seeds   uint64           `json:"seeds"`
-	Columns []studies.Column `json:"columns"`
+	Columns []measure.Column `json:"columns"`
 	Cases   []caseJSON       `json:"cases"`
 	Notes   []string         `json:"notes,omitempty"`
 }
@@ -197,14 +197,14 @@ type estimateJSON struct {
 	Published *float64 `json:"published,omitempty"`
 }
 
-func resultOf(s *studies.Study, r *studies.Result, first uint64) studyJSON {
+func resultOf(s *measure.Study, r *measure.Result, first uint64) studyJSON {
 	number := func(v float64) *float64 {
 		if math.IsNaN(v) || math.IsInf(v, 0) {
 			return nil
 		}
 		return &v
 	}
-	estimate := func(e studies.Estimate) estimateJSON {
+	estimate := func(e measure.Estimate) estimateJSON {
 		return estimateJSON{Mean: number(e.Mean), Half: number(e.Half), Samples: e.Samples}
 	}
 	j := studyJSON{Study: s.Name, First: first, Seeds: r.Seeds, Columns: r.Design.Columns, Notes: r.Notes()}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/harness/measure"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
-	"github.com/seedbed-sim/seedbed/studies"
 )
 
 // ticked is what a ticker says every 100 ms of its clock.
@@ -232,24 +232,24 @@ func doubtful() []*harness.Scenario {
 }
 
 // dice is a study whose means are known.
-var dice = &studies.Study{
+var dice = &measure.Study{
 	Name: "toy/dice", Doc: "Roll dice.", Seeds: 100,
-	New: func(f *pflag.FlagSet) func() (*studies.Design, error) {
+	New: func(f *pflag.FlagSet) func() (*measure.Design, error) {
 		sides := f.IntSlice("sides", []int{6}, "how many `sides` each die has")
-		return func() (*studies.Design, error) {
-			d := &studies.Design{
-				Labels: []string{"die"}, Columns: []studies.Column{{Name: "mean", Unit: "pips", Digits: 2}},
-				Plot: studies.Plot{Title: "Dice", X: "sides", Y: "mean, pips"}, Notes: []string{"All dice are fair."},
+		return func() (*measure.Design, error) {
+			d := &measure.Design{
+				Labels: []string{"die"}, Columns: []measure.Column{{Name: "mean", Unit: "pips", Digits: 2}},
+				Plot: measure.Plot{Title: "Dice", X: "sides", Y: "mean, pips"}, Notes: []string{"All dice are fair."},
 			}
 			for _, n := range *sides {
 				if n < 1 {
 					return nil, fmt.Errorf("--sides: a die has at least one side, not %d", n)
 				}
-				d.Cases = append(d.Cases, studies.Case{
+				d.Cases = append(d.Cases, measure.Case{
 					Words: []string{fmt.Sprintf("d%d", n)}, Published: []float64{float64(n+1) / 2}, Series: "dice", X: float64(n),
-					Run: func(seed uint64) (studies.Sample, error) {
+					Run: func(seed uint64) (measure.Sample, error) {
 						s := sim.NewStream(seed, "die")
-						return studies.Sample{Values: []float64{float64(1 + s.Below(uint64(n)))}}, nil
+						return measure.Sample{Values: []float64{float64(1 + s.Below(uint64(n)))}}, nil
 					},
 				})
 			}

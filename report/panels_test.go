@@ -14,7 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/olep"
-	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -69,11 +69,11 @@ func raftLogs(t *testing.T, p *tab, s *harness.Scenario, plan nemesis.Plan) {
 		}
 		m := members[step.Node]
 		switch f := step.Payload.(type) {
-		case raft.Recovered:
+		case replicated.Recovered:
 			members[step.Node] = &member{terms: map[uint64]uint64{}}
-		case raft.Appended:
+		case replicated.Appended:
 			m.terms[f.Index], m.last = f.Term, f.Index
-		case raft.Committed:
+		case replicated.Committed:
 			m.committed = f.Index
 		}
 	})})
@@ -200,9 +200,9 @@ func raftCurves(t *testing.T, p *tab, s *harness.Scenario, plan nemesis.Plan) {
 			ops = append(ops, ended{end, end - began[op.ID], op.Outcome})
 		case sim.KindFact:
 			switch f := step.Payload.(type) {
-			case raft.Recovered:
+			case replicated.Recovered:
 				lasts[step.Node] = 0
-			case raft.Appended:
+			case replicated.Appended:
 				lasts[step.Node] = f.Index
 			}
 		}

@@ -24,7 +24,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/scenarios"
@@ -292,7 +292,7 @@ func failingAt(t testing.TB, most int, least uint64) []byte {
 		build(r)
 		few, leaders := r.Checks.Always(fmt.Sprintf("there are fewer than %d leaders", most)), 0
 		r.World.Watch(func(step *sim.Step) {
-			if f, ok := step.Payload.(raft.BecameLeader); ok {
+			if f, ok := step.Payload.(replicated.BecameLeader); ok {
 				leaders++
 				few.Check(leaders < most, func() string {
 					return fmt.Sprintf("%s leads in term %d, and %d have before", r.Name(step.Node), f.Term, most-1)

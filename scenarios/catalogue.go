@@ -1,7 +1,7 @@
 // Package scenarios is the catalogue of the project's own scenarios: each protocol that it knows, under faults, with checks.
 //
 // A family of protocols is a package below this one. What runs a scenario, sweeps seeds and makes failures smaller is package
-// harness; its names stand here too, for programs that have them from here.
+// harness. The aliases of its names in this package are deprecated.
 package scenarios
 
 import (

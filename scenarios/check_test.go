@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -89,7 +90,7 @@ func TestFactsAreStated(t *testing.T) {
 			for _, e := range p.Faults {
 				require.True(t, e.On.Fact == "" || facts[e.On.Fact], "%s waits for %s", s.Name, e.On.Fact)
 			}
-			s.Run(p, scenarios.Options{Started: func(w *sim.World) {
+			s.Run(p, harness.Options{Started: func(w *sim.World) {
 				w.Watch(func(step *sim.Step) {
 					if int(step.Node) <= p.Nodes {
 						delete(unseen, sim.FactName(step.Payload))

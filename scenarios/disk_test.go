@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
@@ -26,7 +27,7 @@ func TestDisksBreakTheNaive(t *testing.T) {
 			broken, first := 0, uint64(0)
 			for seed := uint64(1); seed <= seeds; seed++ {
 				plan := naive.Plan(seed)
-				r := naive.Run(plan, scenarios.Options{})
+				r := naive.Run(plan, harness.Options{})
 				require.True(t, r.Expected, "seed %d: %s", seed, r.Line())
 				if r.Verdict != checkers.Invalid {
 					continue
@@ -35,7 +36,7 @@ func TestDisksBreakTheNaive(t *testing.T) {
 					first = seed
 				}
 				plan.Disk.Aftermath, plan.Disk.Stale = disksim.KeepPages, false
-				r = naive.Run(plan, scenarios.Options{})
+				r = naive.Run(plan, harness.Options{})
 				require.Equal(t, checkers.Valid, r.Verdict, "seed %d, on another disk: %s", seed, r.Line())
 			}
 			require.Positive(t, broken, "%s never violated", naive.Anomaly)
@@ -71,7 +72,7 @@ func TestDiskFaultsBreakTheNaive(t *testing.T) {
 			broken, first, struck := 0, uint64(0), int64(0)
 			for seed := uint64(1); seed <= seeds; seed++ {
 				plan := naive.Plan(seed)
-				r := naive.Run(plan, scenarios.Options{})
+				r := naive.Run(plan, harness.Options{})
 				require.True(t, r.Expected, "seed %d: %s", seed, r.Line())
 				struck += r.Contents.Get(c.strike)
 				if r.Verdict != checkers.Invalid {
@@ -81,7 +82,7 @@ func TestDiskFaultsBreakTheNaive(t *testing.T) {
 					first = seed
 				}
 				plan.Faults = slices.DeleteFunc(plan.Faults, is)
-				r = naive.Run(plan, scenarios.Options{})
+				r = naive.Run(plan, harness.Options{})
 				require.Equal(t, checkers.Valid, r.Verdict, "seed %d, without the fault: %s", seed, r.Line())
 			}
 			require.Positive(t, broken, "%s never violated", naive.Anomaly)
@@ -97,7 +98,7 @@ func TestDiskFaultsBreakTheNaive(t *testing.T) {
 			struck = 0
 			told := int64(0)
 			for seed := uint64(1); seed <= seeds; seed++ {
-				r := log.RunSeed(seed, scenarios.Options{})
+				r := log.RunSeed(seed, harness.Options{})
 				require.Equal(t, checkers.Valid, r.Verdict, "seed %d: %s", seed, r.Line())
 				struck += r.Contents.Get(c.strike)
 				told += r.Contents.Get("errors reported")

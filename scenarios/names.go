@@ -9,7 +9,9 @@ import (
 	"github.com/seedbed-sim/seedbed/scenarios/olep"
 )
 
-// Names that this package had before harness and the families were packages of their own.
+// Aliases of types that have moved.
+//
+// Deprecated: Use the types in packages harness, scenarios/disk and scenarios/olep.
 type (
 	Change        = harness.Change
 	Contents      = harness.Contents
@@ -50,7 +52,7 @@ type (
 	OlepOp = olep.Op
 )
 
-// See package harness.
+// Deprecated: Use the constants in package harness.
 const (
 	DefaultShrinkRuns = harness.DefaultShrinkRuns
 	EarlyRuns         = harness.EarlyRuns
@@ -59,28 +61,28 @@ const (
 	StuckAfter        = harness.StuckAfter
 )
 
-// NewRegistry is harness.NewRegistry.
+// Deprecated: Use [harness.NewRegistry].
 func NewRegistry(list ...*Scenario) *Registry { return harness.NewRegistry(list...) }
 
-// FindView is harness.FindView.
+// Deprecated: Use [harness.FindView].
 func FindView(views []View, name string) (*View, error) { return harness.FindView(views, name) }
 
-// ExitWatchdog is harness.ExitWatchdog.
+// Deprecated: Use [harness.ExitWatchdog].
 func ExitWatchdog(w io.Writer) *Watchdog { return harness.ExitWatchdog(w) }
 
-// NewWatchdog is harness.NewWatchdog.
+// Deprecated: Use [harness.NewWatchdog].
 func NewWatchdog(limit time.Duration, bark func(report string)) *Watchdog {
 	return harness.NewWatchdog(limit, bark)
 }
 
-// PlanFiles is harness.PlanFiles.
+// Deprecated: Use [harness.PlanFiles].
 func PlanFiles(dir string) ([]string, error) { return harness.PlanFiles(dir) }
 
-// ReadPlanFile is harness.ReadPlanFile.
+// Deprecated: Use [harness.ReadPlanFile].
 func ReadPlanFile(file string) ([]byte, error) { return harness.ReadPlanFile(file) }
 
-// Printable is harness.Printable.
+// Deprecated: Use [harness.Printable].
 func Printable(text string) string { return harness.Printable(text) }
 
-// ThisBuild is harness.ThisBuild.
+// Deprecated: Use [harness.ThisBuild].
 func ThisBuild() string { return harness.ThisBuild() }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
@@ -27,7 +28,7 @@ func TestAccountsGoOnWithoutOthers(t *testing.T) {
 		from, until := 4*time.Second, p.Duration-4*time.Second
 		p.Faults = []nemesis.Event{{At: from, Until: until, Fault: nemesis.Crash{Target: nemesis.Target{Node: 1}}}}
 		asked := map[string]clock.Time{}
-		res := s.Run(p, scenarios.Options{Observer: statements(func(step *sim.Step) {
+		res := s.Run(p, harness.Options{Observer: statements(func(step *sim.Step) {
 			switch f := step.Payload.(type) {
 			case olep.Appended:
 				for i := range f.Entries {
@@ -59,7 +60,7 @@ func TestAccountsOfFeesPay(t *testing.T) {
 			p.Ops[i].Kind, p.Ops[i].Arg = []string{"pay-fees", "refund"}[i%2], "3"
 		}
 		posted := map[string]int{} // records in one account, by payment
-		res := s.Run(p, scenarios.Options{Observer: statements(func(step *sim.Step) {
+		res := s.Run(p, harness.Options{Observer: statements(func(step *sim.Step) {
 			if f, ok := step.Payload.(olep.PaymentPosted); ok {
 				if posted[f.Account+f.ID]++; posted[f.Account+f.ID] == 2 {
 					both++

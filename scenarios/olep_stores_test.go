@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
@@ -38,7 +39,7 @@ func rightWithout(t *testing.T, name string, without func(e nemesis.Event) bool)
 		plan := s.Plan(seed)
 		plan.Core = nil
 		plan.Faults = slices.DeleteFunc(plan.Faults, without)
-		r := s.Run(plan, scenarios.Options{})
+		r := s.Run(plan, harness.Options{})
 		require.Equal(t, checkers.Valid, r.Verdict, "seed %d: %s", seed, r.Line())
 	}
 }

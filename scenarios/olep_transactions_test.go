@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
@@ -20,7 +21,7 @@ func TestOlepAnomaliesHaveTheirNames(t *testing.T) {
 		require.NoError(t, err)
 		named := uint64(0)
 		for seed := uint64(1); seed <= 50 && named == 0; seed++ {
-			if r := s.RunSeed(seed, scenarios.Options{}); strings.Contains(r.Detail, anomaly) {
+			if r := s.RunSeed(seed, harness.Options{}); strings.Contains(r.Detail, anomaly) {
 				named = seed
 			}
 		}

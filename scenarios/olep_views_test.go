@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -21,17 +22,17 @@ func TestViewsOfRecordings(t *testing.T) {
 		require.NoError(t, err)
 		p := s.Plan(3)
 		var file bytes.Buffer
-		_, err = s.Record(p, scenarios.Options{}, &file)
+		_, err = s.Record(p, harness.Options{}, &file)
 		require.NoError(t, err)
 		recording, err := trace.Open(bytes.NewReader(file.Bytes()), int64(file.Len()))
 		require.NoError(t, err)
 		h := recording.Header()
-		views, err := s.ReplayViews(&h, p, scenarios.Options{})
+		views, err := s.ReplayViews(&h, p, harness.Options{})
 		require.NoError(t, err, name)
 		changes := 0
 		for i := range views {
 			v := &views[i]
-			found, err := scenarios.FindView(views, v.Name)
+			found, err := harness.FindView(views, v.Name)
 			require.NoError(t, err)
 			require.Same(t, v, found)
 			last := uint64(len(v.Log))
@@ -57,7 +58,7 @@ func TestViewsOfRecordings(t *testing.T) {
 		require.NotZero(t, changes, name)
 
 		h.DeepHash++
-		_, err = s.ReplayViews(&h, p, scenarios.Options{})
+		_, err = s.ReplayViews(&h, p, harness.Options{})
 		require.ErrorContains(t, err, "this build does not reproduce the run")
 	}
 }
@@ -65,6 +66,6 @@ func TestViewsOfRecordings(t *testing.T) {
 func TestScenariosWithoutViews(t *testing.T) {
 	s, err := scenarios.Catalogue().Find("olep/dual-writes")
 	require.NoError(t, err)
-	_, _, err = s.WithViews(s.Plan(1), scenarios.Options{})
+	_, _, err = s.WithViews(s.Plan(1), harness.Options{})
 	require.EqualError(t, err, "olep/dual-writes has no views: none of its nodes derives state from a log")
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
@@ -28,7 +29,7 @@ func TestStepsOfLargeClustersCostNoMore(t *testing.T) {
 }
 
 // perStep is how many bytes a run of so many times the nodes allocates for each of its steps; 0 if there is no such run.
-func perStep(t *testing.T, s *scenarios.Scenario, times int) uint64 {
+func perStep(t *testing.T, s *harness.Scenario, times int) uint64 {
 	s, err := scenarios.Catalogue().Find(fmt.Sprintf("%s@%d", s.Name, times*s.Space.Nodes.Max))
 	require.NoError(t, err)
 	p := s.Plan(1)
@@ -37,7 +38,7 @@ func perStep(t *testing.T, s *scenarios.Scenario, times int) uint64 {
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	r := s.Run(p, scenarios.Options{})
+	r := s.Run(p, harness.Options{})
 	runtime.ReadMemStats(&after)
 	require.True(t, r.Expected, r.Line())
 	return (after.TotalAlloc - before.TotalAlloc) / r.Steps

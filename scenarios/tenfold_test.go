@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
@@ -25,7 +26,7 @@ func TestTenTimesTheWork(t *testing.T) {
 			s, err := scenarios.Catalogue().Find(name)
 			require.NoError(t, err)
 			for _, seed := range seeds {
-				r := s.RunSeed(seed, scenarios.Options{})
+				r := s.RunSeed(seed, harness.Options{})
 				require.Equal(t, checkers.Valid, r.Verdict, "seed %d: %s: %s", seed, r.Property, r.Detail)
 			}
 		})

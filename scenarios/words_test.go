@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -43,7 +44,7 @@ func TestWordsAreAboutFacts(t *testing.T) {
 	for seed := uint64(1); seed <= 25; seed++ {
 		for _, s := range scenarios.Catalogue().All() {
 			if s.Words != nil && unsaid.any(s.Words) {
-				s.RunSeed(seed, scenarios.Options{Observer: unsaid})
+				s.RunSeed(seed, harness.Options{Observer: unsaid})
 			}
 		}
 	}

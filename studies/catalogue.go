@@ -13,7 +13,7 @@ import (
 	raft "github.com/seedbed-sim/seedbed/scenarios/raft/studies"
 )
 
-// The names of package measure, for programs that know them from here.
+// Deprecated: Use the types in package harness/measure.
 type (
 	Study    = measure.Study
 	Design   = measure.Design
@@ -28,9 +28,9 @@ type (
 )
 
 // Catalogue lists the project's own studies, by name.
-func Catalogue() []*Study {
+func Catalogue() []*measure.Study {
 	return slices.Concat(consensus.Studies(), dynamo.Studies(), gossip.Studies(), olep.Studies(), overload.Studies(), raft.Studies())
 }
 
-// Find returns the study of a name; the error names those that there are.
+// Deprecated: Use [measure.Find].
 func Find(list []*Study, name string) (*Study, error) { return measure.Find(list, name) }

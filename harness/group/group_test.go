@@ -27,7 +27,7 @@ func onRaft(node func(c raft.Config) sim.Node) Protocol {
 	}}
 }
 
-func alone(c raft.Config) sim.Node { return raft.New(c, func(sim.Env, raft.Entry) {}) }
+func alone(c raft.Config) sim.Node { return raft.New(c, func(sim.Env, replicated.Entry) {}) }
 
 // silent is a member that tells no more than it must: its type hides all else.
 type silent struct {

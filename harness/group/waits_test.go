@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -191,7 +192,7 @@ type quitter struct {
 func (n *quitter) Start(env sim.Env) {
 	n.Raft.Start(env)
 	if n.quits = env.ID() == 3; n.quits && n.says {
-		env.Emit(raft.Stopped{Err: "senseless record"})
+		env.Emit(replicated.Stopped{Err: "senseless record"})
 	}
 }
 

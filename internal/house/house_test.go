@@ -55,7 +55,7 @@ var rules = []rule{
 	{pkg: "scenarios", ours: "harness scenarios/*"},
 
 	{pkg: "live", ours: "sim clock"}, // the real world, for any model
-	{pkg: "live/kv", ours: "live models/raft histories checkers sim"},
+	{pkg: "live/kv", ours: "live models/raft models/replicated histories checkers sim"},
 
 	{pkg: "assert"}, // is compiled into users' programs
 	{pkg: "guest/wasi", linted: true},
@@ -78,7 +78,7 @@ var rules = []rule{
 	// Front ends: only mains and tests import them.
 	{pkg: "simtest", ours: "harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
-	{pkg: "cli", ours: "studies harness report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit",
+	{pkg: "cli", ours: "harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},

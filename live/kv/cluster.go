@@ -12,6 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/live"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -19,7 +20,7 @@ import (
 var messages = []any{
 	&raft.AppendEntries{}, &raft.AppendResponse{}, &raft.VoteRequest{}, &raft.VoteResponse{},
 	&raft.InstallSnapshot{}, &raft.InstallResponse{}, &raft.TimeoutNow{},
-	&raft.Request{}, &raft.Response{}, raft.KVOp{}, raft.KVResult{},
+	&replicated.Request{}, &replicated.Response{}, replicated.KVOp{}, replicated.KVResult{},
 }
 
 func init() {
@@ -57,9 +58,9 @@ func (c cluster) runMember(ctx context.Context, id sim.NodeID, folder string) er
 		Transport: &live.TCP{Addresses: c.addresses},
 		Observers: []sim.Observer{watch(func(s *sim.Step) {
 			switch fact := s.Payload.(type) {
-			case raft.BecameLeader:
+			case replicated.BecameLeader:
 				log.Printf("%s leads term %d", s.Node, fact.Term)
-			case raft.Stopped:
+			case replicated.Stopped:
 				log.Printf("%s has stopped: %s", s.Node, fact.Err)
 			}
 		})},
@@ -67,7 +68,7 @@ func (c cluster) runMember(ctx context.Context, id sim.NodeID, folder string) er
 }
 
 // runClients runs clients until they have ended all calls. Their ids begin with first.
-func (c cluster) runClients(ctx context.Context, first sim.NodeID, calls [][]raft.Call, deadline time.Duration, o ...sim.Observer) error {
+func (c cluster) runClients(ctx context.Context, first sim.NodeID, calls [][]replicated.Call, deadline time.Duration, o ...sim.Observer) error {
 	running, end := context.WithCancel(ctx)
 	defer end()
 	var clients []sim.NodeID
@@ -79,7 +80,7 @@ func (c cluster) runClients(ctx context.Context, first sim.NodeID, calls [][]raf
 	err := live.Run(running, live.Config{
 		Nodes: clients,
 		New: func(id sim.NodeID) sim.Node {
-			return raft.NewClient(raft.ClientConfig{Servers: c.members, Calls: calls[id-first], Retry: 500 * time.Millisecond, Deadline: deadline})
+			return replicated.NewClient(replicated.ClientConfig{Servers: c.members, Calls: calls[id-first], Retry: 500 * time.Millisecond, Deadline: deadline})
 		},
 		Transport: &live.TCP{Addresses: c.addresses},
 		Observers: append(o, watch(func(s *sim.Step) {
@@ -95,12 +96,12 @@ func (c cluster) runClients(ctx context.Context, first sim.NodeID, calls [][]raf
 }
 
 // runOperation does one operation.
-func (c cluster) runOperation(ctx context.Context, op raft.KVOp) (result raft.KVResult, err error) {
+func (c cluster) runOperation(ctx context.Context, op replicated.KVOp) (result replicated.KVResult, err error) {
 	err = errors.New("no majority of the members has responded for 30s")
 	me := sim.NodeID(1000 + rand.IntN(1_000_000)) // an id that nobody else has at the moment
-	failure := c.runClients(ctx, me, [][]raft.Call{{{Op: op}}}, 30*time.Second, watch(func(s *sim.Step) {
+	failure := c.runClients(ctx, me, [][]replicated.Call{{{Op: op}}}, 30*time.Second, watch(func(s *sim.Step) {
 		if op, ok := s.Payload.(*sim.Op); ok && op.Outcome == sim.OK {
-			result, err = op.Output.(raft.KVResult), nil
+			result, err = op.Output.(replicated.KVResult), nil
 		}
 	}))
 	return result, cmp.Or(failure, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 )
 
 // TestMain becomes a member where a trial asks for one.
@@ -48,8 +48,8 @@ func TestALostDiskIsNoticed(t *testing.T) {
 	require.NoError(t, err)
 	defer c.stopMembers()
 	c.clients = 1
-	put := raft.Call{Op: raft.KVOp{Kind: raft.KVPut, Key: "colour", Value: "green"}}
-	require.NoError(t, c.runLoad(t.Context(), [][]raft.Call{{put}}))
+	put := replicated.Call{Op: replicated.KVOp{Kind: replicated.KVPut, Key: "colour", Value: "green"}}
+	require.NoError(t, c.runLoad(t.Context(), [][]replicated.Call{{put}}))
 	c.killAll()
 	require.NoError(t, os.RemoveAll(filepath.Join(c.folder, "n1")))
 	require.NoError(t, c.startMembers())

@@ -16,7 +16,7 @@ import (
 	"os/signal"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -87,9 +87,9 @@ func serve(ctx context.Context, flags *flag.FlagSet, args []string) error {
 
 func sendRequest(ctx context.Context, flags *flag.FlagSet, args []string, out io.Writer) error {
 	members := membersFlag(flags)
-	op, n := raft.KVOp{Kind: raft.KVGet}, 1
+	op, n := replicated.KVOp{Kind: replicated.KVGet}, 1
 	if args[0] == "put" {
-		op.Kind, n = raft.KVPut, 2
+		op.Kind, n = replicated.KVPut, 2
 	}
 	words, err := parseArguments(flags, args[1:], n)
 	if err != nil {
@@ -102,7 +102,7 @@ func sendRequest(ctx context.Context, flags *flag.FlagSet, args []string, out io
 		return err
 	case !result.OK:
 		return fmt.Errorf("there is no %s", op.Key)
-	case op.Kind == raft.KVGet:
+	case op.Kind == replicated.KVGet:
 		fmt.Fprintln(out, result.Value)
 	}
 	return nil

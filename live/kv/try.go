@@ -18,7 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/histories"
 	"github.com/seedbed-sim/seedbed/live"
-	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -166,34 +166,34 @@ func (t *trial) run(ctx context.Context) error {
 }
 
 // planCalls are what each client does, and the keys that it takes. Five clients share a key for ten operations each.
-func (t *trial) planCalls() (calls [][]raft.Call, keys []string) {
-	calls = make([][]raft.Call, t.clients)
+func (t *trial) planCalls() (calls [][]replicated.Call, keys []string) {
+	calls = make([][]replicated.Call, t.clients)
 	for n := range t.operations {
 		client, turn := n%t.clients, n/t.clients
 		key := fmt.Sprintf("%d/%d", client/5, turn/10)
 		if client%5 == 0 && turn%10 == 0 {
 			keys = append(keys, key)
 		}
-		op := raft.KVOp{Kind: raft.KVGet, Key: key}
+		op := replicated.KVOp{Kind: replicated.KVGet, Key: key}
 		if rand.IntN(2) == 0 {
-			op = raft.KVOp{Kind: raft.KVAppend, Key: key, Value: fmt.Sprintf("%d.%d;", client, turn)}
+			op = replicated.KVOp{Kind: replicated.KVAppend, Key: key, Value: fmt.Sprintf("%d.%d;", client, turn)}
 		}
-		calls[client] = append(calls[client], raft.Call{Op: op})
+		calls[client] = append(calls[client], replicated.Call{Op: op})
 	}
 	return calls, keys
 }
 
 // runLoad has each client do its calls.
-func (t *trial) runLoad(ctx context.Context, calls [][]raft.Call, o ...sim.Observer) error {
+func (t *trial) runLoad(ctx context.Context, calls [][]replicated.Call, o ...sim.Observer) error {
 	return t.runClients(ctx, sim.NodeID(len(t.members)+1), calls, time.Hour, append(o, t.history)...)
 }
 
 // readAllKeys has clients read all keys: what they do not find again was lost.
 func (t *trial) readAllKeys(ctx context.Context, keys []string) error {
-	calls := make([][]raft.Call, min(t.clients, len(keys)))
+	calls := make([][]replicated.Call, min(t.clients, len(keys)))
 	for i, key := range keys {
 		n := i % len(calls)
-		calls[n] = append(calls[n], raft.Call{Op: raft.KVOp{Kind: raft.KVGet, Key: key}})
+		calls[n] = append(calls[n], replicated.Call{Op: replicated.KVOp{Kind: replicated.KVGet, Key: key}})
 	}
 	return t.runLoad(ctx, calls)
 }
@@ -226,11 +226,11 @@ func (t *trial) injectKills() sim.Observer {
 
 // outcomeWords are those that seedbed check knows.
 func outcomeWords(op *sim.Op) live.Words {
-	o := op.Input.(raft.KVOp)
+	o := op.Input.(replicated.KVOp)
 	w := live.Words{F: o.Kind.String(), Key: o.Key, Value: o.Value}
-	if o.Kind == raft.KVGet {
+	if o.Kind == replicated.KVGet {
 		w.Value = nil
-		if r, ok := op.Output.(raft.KVResult); ok && r.OK {
+		if r, ok := op.Output.(replicated.KVResult); ok && r.OK {
 			w.Value = r.Value
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -18,14 +19,14 @@ func Example() {
 		world.Add(func(sim.NodeID) sim.Node { return raft.NewKV(raft.Config{Peers: members}) })
 	}
 	world.Add(func(sim.NodeID) sim.Node {
-		return raft.NewClient(raft.ClientConfig{Servers: members, Calls: []raft.Call{
-			{At: 1 * time.Second, Op: raft.KVOp{Kind: raft.KVPut, Key: "colour", Value: "green"}},
-			{At: 2 * time.Second, Op: raft.KVOp{Kind: raft.KVGet, Key: "colour"}},
+		return replicated.NewClient(replicated.ClientConfig{Servers: members, Calls: []replicated.Call{
+			{At: 1 * time.Second, Op: replicated.KVOp{Kind: replicated.KVPut, Key: "colour", Value: "green"}},
+			{At: 2 * time.Second, Op: replicated.KVOp{Kind: replicated.KVGet, Key: "colour"}},
 		}})
 	})
 	var leader sim.NodeID
 	world.Watch(func(s *sim.Step) {
-		if won, ok := s.Payload.(raft.BecameLeader); ok {
+		if won, ok := s.Payload.(replicated.BecameLeader); ok {
 			leader = s.Node
 			fmt.Println(leader, "leads term", won.Term)
 		}

@@ -5,7 +5,9 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// What members of Raft have in common with those of other protocols: see package replicated.
+// Aliases of the types that Raft shares with other protocols.
+//
+// Deprecated: Use the types in package replicated.
 type (
 	// Entry is one entry of the replicated log.
 	Entry = replicated.Entry
@@ -49,7 +51,7 @@ type (
 	Records      = replicated.Records
 )
 
-// See package replicated.
+// Deprecated: Use the constants in package replicated.
 const (
 	WhyTerm   = replicated.WhyTerm
 	WhyQuorum = replicated.WhyQuorum
@@ -72,8 +74,8 @@ const (
 	LogRead   = replicated.LogRead
 )
 
-// NewSession is replicated.NewSession.
+// Deprecated: Use [replicated.NewSession].
 func NewSession(env sim.Env) Session { return replicated.NewSession(env) }
 
-// NewClient is replicated.NewClient.
+// Deprecated: Use [replicated.NewClient].
 func NewClient(c ClientConfig) *Client { return replicated.NewClient(c) }

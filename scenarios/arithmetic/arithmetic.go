@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/arithmetic"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -182,7 +183,7 @@ type raftLog struct{ *raft.Raft }
 
 func newRaftLog(peers []sim.NodeID, apply func(sim.Env, string)) raftLog {
 	return raftLog{raft.New(raft.Config{Peers: peers, PreVote: true, CheckQuorum: true},
-		func(env sim.Env, e raft.Entry) { apply(env, e.Cmd) })}
+		func(env sim.Env, e replicated.Entry) { apply(env, e.Cmd) })}
 }
 
 // Append proposes at a leader that has applied its whole log; that includes the entry it began its term with, so it has

@@ -10,7 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/olep"
-	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -142,7 +142,7 @@ func watchOlep(r *harness.Run, c choice) *logCheck {
 			k.members.since = 0
 		case sim.Scoped:
 			switch f.Inner.(type) {
-			case olep.Stopped, raft.Stopped:
+			case olep.Stopped, replicated.Stopped:
 				halted.Hold()
 			}
 		case olep.Appended:

@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness/group"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
@@ -53,7 +54,7 @@ var (
 		},
 		Facts: []string{"CommitRefused", "ReadTrimmed", "ProducerOpened", "ProducerFenced", "Stopped"},
 		Build: func(r *harness.Run) {
-			buildOlep(r, replicated(r))
+			buildOlep(r, drawReplicated(r))
 		},
 		Judge:  judgeOlep,
 		Views:  viewsOlep,
@@ -238,12 +239,12 @@ func (l raftMember) Propose(env sim.Env, cmd string) bool {
 // newRaftLogs makes members of Raft groups, one for each machine.
 func newRaftLogs(c raft.Config) olep.NewLog {
 	return func(apply func(env sim.Env, cmd string)) olep.Log {
-		return raftMember{raft.New(c, func(env sim.Env, e raft.Entry) { apply(env, e.Cmd) })}
+		return raftMember{raft.New(c, func(env sim.Env, e replicated.Entry) { apply(env, e.Cmd) })}
 	}
 }
 
-// replicated has every broker serve everything.
-func replicated(r *harness.Run) choice {
+// drawReplicated has every broker serve everything.
+func drawReplicated(r *harness.Run) choice {
 	d := sim.NewStream(r.Plan.Seed, "olep partitions")
 	partitions := 1 + int(d.Below(2))
 	servers := r.Servers()
@@ -258,7 +259,7 @@ func replicated(r *harness.Run) choice {
 	leaders := 0
 	r.World.Watch(func(s *sim.Step) {
 		if f, ok := s.Payload.(sim.Scoped); ok {
-			if _, ok := f.Inner.(raft.BecameLeader); ok {
+			if _, ok := f.Inner.(replicated.BecameLeader); ok {
 				r.SetRole("leader", s.Node)
 				if leaders++; leaders > partitions+1 {
 					r.Contents.Add("leader changes", 1)

@@ -8,7 +8,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/olep"
-	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -39,7 +39,7 @@ func hasty(r *harness.Run, c olep.Cluster, d *sim.Stream) olep.ClientConfig {
 // watchHalts checks why brokers, subscribers and databases halt. The other checks skip a node that has halted.
 func watchHalts(r *harness.Run) {
 	monitor.WatchHalts(r, func(f sim.Fact) bool {
-		return monitor.Is[olep.Stopped](f) || monitor.Is[olep.Halted](f) || monitor.Is[raft.Stopped](f)
+		return monitor.Is[olep.Stopped](f) || monitor.Is[olep.Halted](f) || monitor.Is[replicated.Stopped](f)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -21,7 +22,7 @@ type configurations struct {
 }
 
 type configuration struct {
-	raft.Entry
+	replicated.Entry
 	members   string
 	disks     []uint32 // by server, from 0, as the leader that appended it knew them; nil: no leader has stated the entry
 	committed bool
@@ -37,17 +38,17 @@ func watchConfigurations(r *harness.Run) {
 	}
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
-		case raft.Recovered:
+		case replicated.Recovered:
 			if c.founders == "" { // nobody has a log yet
 				c.founders = memberAt(r, s.Node).Group().String()
 			}
-		case raft.Appended:
+		case replicated.Appended:
 			c.record(s.Node, f.Entry)
-		case raft.Applied:
+		case replicated.Applied:
 			if change := c.record(s.Node, f.Entry); change != nil {
 				change.committed = true
 			}
-		case raft.Committed, raft.BecameFollower:
+		case replicated.Committed, replicated.BecameFollower:
 			c.checkMember(s.Node)
 		}
 	})
@@ -59,7 +60,7 @@ func watchConfigurations(r *harness.Run) {
 }
 
 // record returns the change that an entry makes, or nil.
-func (c *configurations) record(id sim.NodeID, e *raft.Entry) *configuration {
+func (c *configurations) record(id sim.NodeID, e *replicated.Entry) *configuration {
 	member := memberAt(c.run, id)
 	members, changes := member.GroupIn(e)
 	if !changes {
@@ -98,7 +99,7 @@ func (c *configurations) last(matches func(change *configuration) bool) *configu
 
 func (c *configurations) checkSnapshot(from sim.NodeID, m *raft.InstallSnapshot) {
 	want := c.last(func(change *configuration) bool { return change.committed && change.Index <= m.Index })
-	got, _ := memberAt(c.run, from).GroupIn(&raft.Entry{Cmd: m.Group})
+	got, _ := memberAt(c.run, from).GroupIn(&replicated.Entry{Cmd: m.Group})
 	c.carried.Check(got.String() == want.members && (want.Index == 0 || m.Group == want.Cmd), func() string {
 		return fmt.Sprintf("%v sends a snapshot of entries up to %d with %v, not with the configuration of entry %d, %s",
 			from, m.Index, got, want.Index, want.members)

@@ -7,6 +7,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -59,7 +60,7 @@ func withLeases(s *harness.Scenario) *harness.Scenario {
 		leased := false
 		r.World.Watch(func(s *sim.Step) {
 			switch f := s.Payload.(type) {
-			case raft.BecameLeader:
+			case replicated.BecameLeader:
 				for _, id := range r.Servers() {
 					other := r.World.Node(id).(*answering).raft
 					now, _ := r.World.Idle(id)
@@ -72,7 +73,7 @@ func withLeases(s *harness.Scenario) *harness.Scenario {
 			case raft.LeaseRead:
 				alone.Hold()
 				leased = true
-			case raft.ReadServed:
+			case replicated.ReadServed:
 				if !leased {
 					asked.Hold()
 				}

@@ -50,11 +50,11 @@ func watchChanges(r *harness.Run) {
 	first := make([]uint64, r.Plan.Nodes+1) // entry of the term that a member leads; 0: it does not lead
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
-		case raft.BecameLeader:
+		case replicated.BecameLeader:
 			first[s.Node] = f.LastIndex + 1
-		case raft.SteppedDown, raft.Recovered:
+		case replicated.SteppedDown, replicated.Recovered:
 			first[s.Node] = 0
-		case raft.Voted:
+		case replicated.Voted:
 			if r.Disk(s.Node).Stats().Wiped > 0 {
 				replaced.Hold()
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -36,8 +37,8 @@ func watchWindows(r *harness.Run) {
 	size := window(options(r))
 	longest := make([]uint64, r.Plan.Nodes+1) // by member
 	assumed := make([]uint64, r.Plan.Nodes+1) // by leader
-	sim.On(r.World, func(s *sim.Step, f raft.Appended) { longest[s.Node] = max(longest[s.Node], f.Index) })
-	sim.On(r.World, func(s *sim.Step, f raft.BecameLeader) { assumed[s.Node] = f.LastIndex })
+	sim.On(r.World, func(s *sim.Step, f replicated.Appended) { longest[s.Node] = max(longest[s.Node], f.Index) })
+	sim.On(r.World, func(s *sim.Step, f replicated.BecameLeader) { assumed[s.Node] = f.LastIndex })
 	monitor.Sends(r, func(p *sim.Packet) {
 		m, ok := p.Msg.(*raft.AppendEntries)
 		if !ok || len(m.Entries) == 0 {
@@ -58,11 +59,11 @@ func withPipelines(s *harness.Scenario) *harness.Scenario {
 		served := make([]clock.Time, r.Plan.Nodes+1) // when the latest read was
 		r.World.Watch(func(s *sim.Step) {
 			switch s.Payload.(type) {
-			case raft.Appended:
+			case replicated.Appended:
 				if r.World.Node(s.Node).(*answering).raft.Waits() {
 					full.Hold()
 				}
-			case raft.ReadServed:
+			case replicated.ReadServed:
 				if served[s.Node] == s.At {
 					shared.Hold()
 				}

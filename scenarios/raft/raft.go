@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness/group"
 	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -84,7 +85,7 @@ func watchedWith(node func(o group.Options, c raft.Config) sim.Node) group.Proto
 }
 
 // alone is a member without a service.
-func alone(c raft.Config) sim.Node { return raft.New(c, func(sim.Env, raft.Entry) {}) }
+func alone(c raft.Config) sim.Node { return raft.New(c, func(sim.Env, replicated.Entry) {}) }
 
 // withRare adds a check of leaders, and what must have come somewhere in a sweep: without it, the checks of a scenario have shown little.
 func withRare(s *harness.Scenario) *harness.Scenario {
@@ -135,7 +136,7 @@ func watchRare(r *harness.Run) {
 	if len(r.Scenario.Space.OpKinds)+len(r.Plan.Ops) > 0 {
 		watchReads(r)
 	}
-	sim.On(r.World, func(s *sim.Step, f raft.BecameLeader) { beginsAnew(r, s.Node, f.Term, anew) })
+	sim.On(r.World, func(s *sim.Step, f replicated.BecameLeader) { beginsAnew(r, s.Node, f.Term, anew) })
 }
 
 // beginsAnew checks that a leader counts on nothing that followers had in earlier terms, when it may have led as well (paper, Figure 2:

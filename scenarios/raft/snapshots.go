@@ -44,7 +44,7 @@ func tearSnapshots(s *harness.Scenario) {
 	build := s.Build
 	s.Build = func(r *harness.Run) {
 		torn := make([]bool, r.Plan.Nodes+1) // by member: it has booted from a torn log, and taken no snapshot since
-		sim.On(r.World, func(s *sim.Step, f raft.Recovered) { torn[s.Node] = f.TornBytes > 0 })
+		sim.On(r.World, func(s *sim.Step, f replicated.Recovered) { torn[s.Node] = f.TornBytes > 0 })
 		sim.On(r.World, func(s *sim.Step, _ raft.SnapshotTaken) {
 			if torn[s.Node] {
 				r.SetRole("torn compactor", s.Node)

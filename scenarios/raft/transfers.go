@@ -7,6 +7,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness/group"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -30,7 +31,7 @@ func withTransfers(s *harness.Scenario) *harness.Scenario {
 				heir = f.To
 			case raft.KeepsLeading:
 				kept.Hold()
-			case raft.BecameLeader:
+			case replicated.BecameLeader:
 				if s.Node == heir {
 					handed.Hold()
 				}
@@ -53,12 +54,12 @@ func watchHandOvers(r *harness.Run) {
 		switch f := s.Payload.(type) {
 		case raft.HandsOver:
 			handing[s.Node] = true
-		case raft.KeepsLeading, raft.SteppedDown:
+		case raft.KeepsLeading, replicated.SteppedDown:
 			countCase(pauses, handing[s.Node])
 			handing[s.Node] = false
-		case raft.Recovered:
+		case replicated.Recovered:
 			handing[s.Node] = false
-		case raft.Appended:
+		case replicated.Appended:
 			if handing[s.Node] {
 				pauses.Violatef("%v appends entry %d during a leadership transfer", s.Node, f.Index)
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -179,15 +180,15 @@ func (t *electionTrial) run(seed uint64) (time.Duration, error) {
 	leader := w.Add(func(sim.NodeID) sim.Node { return lastHeartbeat(others) })
 	for range others {
 		w.Add(func(sim.NodeID) sim.Node {
-			return &elector{Raft: raft.New(c, func(sim.Env, raft.Entry) {}), env: electorEnv{electionTrial: t}}
+			return &elector{Raft: raft.New(c, func(sim.Env, replicated.Entry) {}), env: electorEnv{electionTrial: t}}
 		})
 	}
 	term, followers := uint64(0), 0
 	w.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
-		case raft.BecameLeader:
+		case replicated.BecameLeader:
 			term, followers = f.Term, 0
-		case raft.BecameFollower:
+		case replicated.BecameFollower:
 			if f.Term == term && f.Leader != sim.Nobody {
 				followers++
 			}
@@ -211,10 +212,10 @@ type lastHeartbeat []sim.NodeID
 
 // Start implements sim.Node.
 func (others lastHeartbeat) Start(env sim.Env) {
-	var log []raft.Entry
+	var log []replicated.Entry
 	for _, id := range others {
 		env.Send(id, &raft.AppendEntries{Term: 1, Entries: log})
-		log = append(log, raft.Entry{Index: uint64(len(log)) + 1, Term: 1})
+		log = append(log, replicated.Entry{Index: uint64(len(log)) + 1, Term: 1})
 	}
 }
 

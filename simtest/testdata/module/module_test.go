@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
-	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/simtest"
 )
@@ -30,7 +30,7 @@ func TestNested(t *testing.T) {
 func TestNever(t *testing.T) {
 	s := good("toy/never")
 	build := s.Build
-	s.Build = func(r *scenarios.Run) {
+	s.Build = func(r *harness.Run) {
 		build(r)
 		r.Checks.Sometimes("pigs fly")
 	}
@@ -58,7 +58,7 @@ func TestBeside(t *testing.T) {
 	s, before := wrong("toy/beside"), flags()
 	build := s.Build
 	var all sync.Mutex // runs are at once
-	s.Build = func(r *scenarios.Run) {
+	s.Build = func(r *harness.Run) {
 		build(r)
 		all.Lock()
 		defer all.Unlock()
@@ -75,7 +75,7 @@ func TestBeside(t *testing.T) {
 func TestLeaky(t *testing.T) {
 	s := good("toy/leaky")
 	done := false
-	s.Judge = func(r *scenarios.Run) {
+	s.Judge = func(r *harness.Run) {
 		if r.Plan.Seed == 2 && !done {
 			done = true
 			r.Checks.Always("all is well").Violatef("not yet")
@@ -88,7 +88,7 @@ func TestLeaky(t *testing.T) {
 func TestUnsteady(t *testing.T) {
 	s := good("toy/unsteady")
 	build, runs := s.Build, 0
-	s.Build = func(r *scenarios.Run) {
+	s.Build = func(r *harness.Run) {
 		runs++
 		build(r)
 		r.World.Cost(1, func(sim.Kind, any) time.Duration { return time.Duration(runs) * time.Millisecond })
@@ -101,7 +101,7 @@ func TestMessages(t *testing.T) { simtest.Messages(t, good("toy/good")) }
 // A node adds to a list that it has sent, in the same array.
 func TestMessagesAreChanged(t *testing.T) {
 	s := good("toy/changed")
-	s.Build = func(r *scenarios.Run) {
+	s.Build = func(r *harness.Run) {
 		r.AddServers(func(sim.NodeID) sim.Node { return &adder{list: make([]int, 1, 8)} })
 		r.World.Watch(func(*sim.Step) { r.Checks.Always("something happens").Hold() })
 	}
@@ -125,20 +125,20 @@ func TestLintCareless(t *testing.T) { simtest.Lint(t, "./...") }
 func TestLintNowhere(t *testing.T)  { simtest.Lint(t, "./nowhere") }
 
 // good is a scenario whose first node leads for ever.
-func good(name string) *scenarios.Scenario {
+func good(name string) *harness.Scenario {
 	return elect(name, func(env sim.Env) bool { return env.ID() == 1 })
 }
 
 // wrong is one in which a node leads that hears of no leader for a while. A leader that was paused may be another.
-func wrong(name string) *scenarios.Scenario {
+func wrong(name string) *harness.Scenario {
 	return elect(name, func(sim.Env) bool { return true })
 }
 
 // late is one that is found to be wrong when all is over.
-func late() *scenarios.Scenario {
+func late() *harness.Scenario {
 	s := good("toy/late")
 	s.Linear = checkers.RegisterModel // its history is empty
-	s.Judge = func(r *scenarios.Run) {
+	s.Judge = func(r *harness.Run) {
 		r.Checks.Always("few steps").Check(r.World.Steps() < 10, func() string { return "there were many" })
 	}
 	return s
@@ -147,16 +147,16 @@ func late() *scenarios.Scenario {
 // leads is the fact that a node leads from now on, or does not.
 type leads bool
 
-func elect(name string, may func(sim.Env) bool) *scenarios.Scenario {
+func elect(name string, may func(sim.Env) bool) *harness.Scenario {
 	space := nemesis.DefaultSpace(name)
 	space.Nodes = nemesis.Range[int]{Min: 3, Max: 3}
 	space.Clients = nemesis.Range[int]{}
 	space.Swarm = false
 	space.Duration = nemesis.Range[time.Duration]{Min: 5 * time.Second, Max: 5 * time.Second}
 	space.Faults = []nemesis.FaultKind{{Kind: "pause", Count: nemesis.Range[int]{Max: 4}}}
-	return &scenarios.Scenario{
+	return &harness.Scenario{
 		Name: name, Doc: "One of three leads.", Space: space, Tail: time.Second,
-		Build: func(r *scenarios.Run) {
+		Build: func(r *harness.Run) {
 			r.AddServers(func(sim.NodeID) sim.Node { return &node{may: may} })
 			one := r.Checks.Always("there is one leader")
 			leader := sim.Nobody
