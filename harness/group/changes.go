@@ -19,7 +19,7 @@ func Changeable(s *harness.Scenario, p Protocol) *harness.Scenario {
 		nemesis.FaultKind{Kind: "reseat", Count: nemesis.Range[int]{Min: 5, Max: 20}, Share: 7 * sim.Million / 8},
 		nemesis.FaultKind{Kind: "remove", Count: nemesis.Range[int]{Min: 1, Max: 4}},
 	)
-	sample := p.sample()
+	sample := p.sampleMember()
 	if _, ok := sample.(replicated.Replacing); ok {
 		s.Space.Faults = append(s.Space.Faults, nemesis.FaultKind{Kind: "replace_disk", Count: nemesis.Range[int]{Min: 1, Max: 4}})
 	}

@@ -56,7 +56,7 @@ type Group struct {
 // "leader", "voter" and "committer". Whether anything comes about is for the methods of the group to demand.
 func New(r *harness.Run, p Protocol) *Group {
 	g := Inside(r, p)
-	g.watch(p.sample())
+	g.watchFacts(p.sampleMember())
 	o := Draw(r, g.limits)
 	wrap := func(member sim.Node) sim.Node { return member }
 	if p.Wrap != nil {
@@ -77,7 +77,7 @@ func New(r *harness.Run, p Protocol) *Group {
 // Inside is a group whose members are parts of servers that somebody else adds, who calls Boots for each. What they state is not checked.
 func Inside(r *harness.Run, p Protocol) *Group {
 	return &Group{
-		run: r, limits: p.limits(r.Plan),
+		run: r, limits: p.limitsFor(r.Plan),
 		members: make([]replicated.Member, r.Plan.Nodes+1),
 		readers: make([]reader, r.Plan.Nodes+1),
 	}
@@ -89,23 +89,23 @@ func (g *Group) Boots(id sim.NodeID, node sim.Node) {
 	g.readers[id], _ = node.(reader)
 }
 
-func (p Protocol) limits(plan nemesis.Plan) Limits {
+func (p Protocol) limitsFor(plan nemesis.Plan) Limits {
 	if p.Limits == nil {
 		return LimitsOf(plan)
 	}
 	return p.Limits(plan)
 }
 
-// sample is a member that takes no part in anything: its type says what members tell of themselves.
-func (p Protocol) sample() replicated.Member {
+// sampleMember is a member that takes no part in anything: its type says what members tell of themselves.
+func (p Protocol) sampleMember() replicated.Member {
 	if p.Node == nil {
 		panic("group: a Protocol needs a Node")
 	}
 	return memberOf(p.Node(Options{Peers: []sim.NodeID{1}, ElectionTimeout: shortestElection}))
 }
 
-// fits refuses clusters that are too large for a group.
-func (p Protocol) fits(plan nemesis.Plan) error {
+// validatePlan refuses clusters that are too large for a group.
+func (p Protocol) validatePlan(plan nemesis.Plan) error {
 	if p.Most == 0 {
 		return nil
 	}
@@ -134,16 +134,16 @@ func memberOf(node sim.Node) replicated.Member {
 
 func (g *Group) member(id sim.NodeID) replicated.Member { return g.members[id] }
 
-// last is the end of a member's log; of one that does not tell, the last entry that it knows to be committed.
-func last(m replicated.Member) uint64 {
+// lastIndex is the end of a member's log; of one that does not tell, the last entry that it knows to be committed.
+func lastIndex(m replicated.Member) uint64 {
 	if e, ok := m.(replicated.Entries); ok {
 		return e.Last()
 	}
 	return m.Committed()
 }
 
-// watch checks the facts of members online, gives them roles, and counts what happened.
-func (g *Group) watch(sample replicated.Member) {
+// watchFacts checks the facts of members online, gives them roles, and counts what happened.
+func (g *Group) watchFacts(sample replicated.Member) {
 	r := g.run
 	check := checkers.NewLeaders
 	_, gapless := sample.(replicated.Entries)
@@ -172,7 +172,7 @@ func (g *Group) watch(sample replicated.Member) {
 	}
 	leaders, leader := int64(0), sim.Nobody
 	r.World.Watch(func(s *sim.Step) {
-		log.tell(s.Node, s.Payload)
+		log.recordFact(s.Node, s.Payload)
 		switch f := s.Payload.(type) {
 		case replicated.BecameLeader:
 			leader = s.Node
@@ -208,11 +208,11 @@ func (g *Group) countsWhatIsThere(leader sim.NodeID, counts *checkers.Property) 
 	log := l.(replicated.Entries)
 	for _, id := range g.run.Servers() {
 		m := g.member(id)
-		if id == leader || !g.runs(id) || m.Term() > l.Term() || g.lost(leader, id) {
+		if id == leader || !g.isRunning(id) || m.Term() > l.Term() || g.reliesOnLostDisk(leader, id) {
 			continue
 		}
 		match, has := l.(replicated.Matching).Match(id), m.(replicated.Entries)
-		if !agree(log, has, match) {
+		if !logsAgreeAt(log, has, match) {
 			counts.Violatef("%v leads term %d and believes that %v has %d/%d (index/term), but that log ends at %d and has term %d there",
 				leader, l.Term(), id, match, log.TermOf(match), has.Last(), has.TermOf(match))
 			return
@@ -223,14 +223,14 @@ func (g *Group) countsWhatIsThere(leader sim.NodeID, counts *checkers.Property) 
 	}
 }
 
-// lost reports whether a member counts on what was on a disk that its node has no more.
-func (g *Group) lost(by, id sim.NodeID) bool {
+// reliesOnLostDisk reports whether a member counts on what was on a disk that its node has no more.
+func (g *Group) reliesOnLostDisk(by, id sim.NodeID) bool {
 	disk := g.run.Disk(id)
-	return disk != nil && lost(g.member(by), id, uint32(disk.Stats().Wiped))
+	return disk != nil && mistakenForOldMember(g.member(by), id, uint32(disk.Stats().Wiped))
 }
 
-// agree reports whether two logs have the same entry at an index. One that has only a snapshot of it does not know its term.
-func agree(a, b replicated.Entries, index uint64) bool {
+// logsAgreeAt reports whether two logs have the same entry at an index. One that has only a snapshot of it does not know its term.
+func logsAgreeAt(a, b replicated.Entries, index uint64) bool {
 	if index > a.Last() || index > b.Last() {
 		return false
 	}

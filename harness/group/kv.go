@@ -40,7 +40,7 @@ func earlierValue(op nemesis.Op, earlier []nemesis.Op, below func(n int) int) st
 
 // KVOp is the operation of a key-value store for one of a plan.
 func KVOp(o nemesis.Op) replicated.Op {
-	op := replicated.KVOp{Key: o.Key, Value: piece(o.Value)}
+	op := replicated.KVOp{Key: o.Key, Value: terminateValue(o.Value)}
 	switch o.Kind {
 	case "get":
 		op.Kind = replicated.KVGet
@@ -51,7 +51,7 @@ func KVOp(o nemesis.Op) replicated.Op {
 	case "append":
 		op.Kind = replicated.KVAppend
 	case "cas":
-		op.Kind, op.Old = replicated.KVCAS, piece(o.Arg)
+		op.Kind, op.Old = replicated.KVCAS, terminateValue(o.Arg)
 	case "delete":
 		op.Kind = replicated.KVDelete
 	default:
@@ -60,8 +60,8 @@ func KVOp(o nemesis.Op) replicated.Op {
 	return op
 }
 
-// piece ends a text in what is in no text, so that a value shows the appends that it is made of: see checkers.Append.
-func piece(text string) string {
+// terminateValue ends a text in what is in no text, so that a value shows the appends that it is made of: see checkers.Append.
+func terminateValue(text string) string {
 	if text == "" {
 		return ""
 	}

@@ -19,15 +19,15 @@ type command struct {
 	digest uint64
 }
 
-// tell hands a fact of a member to the checker.
-func (l *logs) tell(id sim.NodeID, fact any) {
+// recordFact hands a fact of a member to the checker.
+func (l *logs) recordFact(id sim.NodeID, fact any) {
 	switch f := fact.(type) {
 	case replicated.BecameLeader:
 		l.check.Leader(id, f.Term, f.LastIndex)
 	case replicated.SteppedDown:
 		l.check.Follower(id)
 	case replicated.Appended:
-		l.check.Append(id, f.Index, f.Term, l.digest(f.Entry))
+		l.check.Append(id, f.Index, f.Term, l.digestEntry(f.Entry))
 	case replicated.Truncated:
 		l.check.Truncate(id, f.From)
 	case replicated.InstalledSnapshot:
@@ -35,15 +35,15 @@ func (l *logs) tell(id sim.NodeID, fact any) {
 	case replicated.Committed:
 		l.check.Commit(id, f.Index, f.Term, f.In)
 	case replicated.Applied:
-		l.check.Apply(id, f.Index, f.Term, l.digest(f.Entry))
+		l.check.Apply(id, f.Index, f.Term, l.digestEntry(f.Entry))
 	case replicated.Recovered:
 		l.check.Restart(id)
 	}
 }
 
-// digest is that of an entry. Each member tells of an entry when it has it, when it applies it, and again after each boot. Most of them
+// digestEntry is that of an entry. Each member tells of an entry when it has it, when it applies it, and again after each boot. Most of them
 // share one string, so that to compare it costs much less than to hash it.
-func (l *logs) digest(e *replicated.Entry) uint64 {
+func (l *logs) digestEntry(e *replicated.Entry) uint64 {
 	c := &l.commands[e.Index%uint64(len(l.commands))]
 	if c.digest == 0 || c.text != e.Cmd {
 		*c = command{e.Cmd, e.Digest()}
@@ -68,6 +68,6 @@ func WatchInside(r *harness.Run) {
 			}
 			scope, latest = f.Scope, groups[f.Scope]
 		}
-		latest.tell(s.Node, f.Inner)
+		latest.recordFact(s.Node, f.Inner)
 	})
 }

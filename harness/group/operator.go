@@ -77,7 +77,7 @@ func init() {
 			}
 		},
 		Strike: func(f Reseat, on *nemesis.Scene, node sim.NodeID, _ time.Duration) func() {
-			return reseat(f, on, node, func(now replicated.Members) []replicated.Move {
+			return requestReconfiguration(f, on, node, func(now replicated.Members) []replicated.Move {
 				moves := []replicated.Move{{Node: node, Disk: disksOf(on, node)}}
 				for _, id := range f.With {
 					if id != node {
@@ -101,7 +101,7 @@ func init() {
 		Fields: func(f *Remove, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw:   func(f *Remove, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Target = d.Target() },
 		Strike: func(f Remove, on *nemesis.Scene, node sim.NodeID, _ time.Duration) func() {
-			return reseat(f, on, node, func(replicated.Members) []replicated.Move { return []replicated.Move{{Node: node}} })
+			return requestReconfiguration(f, on, node, func(replicated.Members) []replicated.Move { return []replicated.Move{{Node: node}} })
 		},
 		StrikesDown: true,
 		Late:        true,
@@ -112,22 +112,22 @@ func init() {
 		Brief:   nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: 200 * time.Millisecond, Max: time.Second}},
 		Fields:  func(f *ReplaceDisk, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw:    func(f *ReplaceDisk, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Target = d.Target() },
-		Strike:  ReplaceDisk.strike,
+		Strike:  ReplaceDisk.inject,
 		Crashes: func(ReplaceDisk) bool { return true },
 	})
 }
 
-func (f ReplaceDisk) strike(on *nemesis.Scene, node sim.NodeID, until time.Duration) (heal func()) {
-	if !expendable(on, node) {
+func (f ReplaceDisk) inject(on *nemesis.Scene, node sim.NodeID, until time.Duration) (heal func()) {
+	if !canLoseDisk(on, node) {
 		on.Moot(f, node, "has a disk that the group needs")
 		return nil
 	}
 	on.Struck(f)
 	boot := on.Part(nemesis.Wipe{Target: nemesis.Target{Node: node}}, node, until)
-	ask(on, func(replicated.Members) []replicated.Move { return nil })
+	proposeMembers(on, func(replicated.Members) []replicated.Move { return nil })
 	return on.Healing(f, func() {
 		boot()
-		ask(on, func(now replicated.Members) []replicated.Move {
+		proposeMembers(on, func(now replicated.Members) []replicated.Move {
 			if now.Include(node) {
 				return nil
 			}
@@ -136,10 +136,10 @@ func (f ReplaceDisk) strike(on *nemesis.Scene, node sim.NodeID, until time.Durat
 	})
 }
 
-// expendable reports whether the group can go on without what is on a node's disk, whichever member knows best who is in it. Another member
+// canLoseDisk reports whether the group can go on without what is on a node's disk, whichever member knows best who is in it. Another member
 // must lead, and have committed an entry of its term: else the latest entries may be on this disk alone, and those who lack them may not
 // agree who has a vote.
-func expendable(on *nemesis.Scene, node sim.NodeID) bool {
+func canLoseDisk(on *nemesis.Scene, node sim.NodeID) bool {
 	leader := Leader(on.World)
 	log, ok := leader.(interface{ TermOf(index uint64) uint64 }) // as in replicated.Entries; logs with gaps may have it, too
 	if !ok || leader == memberAt(on.World, node) || log.TermOf(leader.Committed()) != leader.Term() {
@@ -151,15 +151,15 @@ func expendable(on *nemesis.Scene, node sim.NodeID) bool {
 			continue
 		}
 		now := m.Members()
-		if !now.Quorum(func(id sim.NodeID) bool { return id != node && !lost(m, id, disksOf(on, id)) }) {
+		if !now.Quorum(func(id sim.NodeID) bool { return id != node && !mistakenForOldMember(m, id, disksOf(on, id)) }) {
 			return false
 		}
 	}
 	return true
 }
 
-// lost reports whether a member takes a node for one that it was before it got its latest disk.
-func lost(m any, id sim.NodeID, disks uint32) bool {
+// mistakenForOldMember reports whether a member takes a node for one that it was before it got its latest disk.
+func mistakenForOldMember(m any, id sim.NodeID, disks uint32) bool {
 	r, ok := m.(replicated.Replacing)
 	return ok && r.DiskOf(id) != disks
 }
@@ -171,27 +171,27 @@ func disksOf(on *nemesis.Scene, node sim.NodeID) uint32 {
 	return uint32(on.Disk(node).Stats().Wiped)
 }
 
-// reseat asks whoever leads the latest term.
-func reseat(f nemesis.Fault, on *nemesis.Scene, node sim.NodeID, choose func(now replicated.Members) []replicated.Move) (heal func()) {
+// requestReconfiguration asks whoever leads the latest term.
+func requestReconfiguration(f nemesis.Fault, on *nemesis.Scene, node sim.NodeID, choose func(now replicated.Members) []replicated.Move) (heal func()) {
 	if _, ok := Leader(on.World).(replicated.Reseating); !ok {
 		on.Moot(f, node, "has no leader to ask")
 		return nil
 	}
 	on.Struck(f)
-	ask(on, choose)
+	proposeMembers(on, choose)
 	return nil
 }
 
-// ask has the leader change the group, if there is one. Members whose disks are lost have to go first: with them the group is closer to losing
+// proposeMembers has the leader change the group, if there is one. Members whose disks are lost have to go first: with them the group is closer to losing
 // its quorum than it looks.
-func ask(on *nemesis.Scene, choose func(now replicated.Members) []replicated.Move) {
+func proposeMembers(on *nemesis.Scene, choose func(now replicated.Members) []replicated.Move) {
 	leader, ok := Leader(on.World).(replicated.Reseating)
 	if !ok {
 		return
 	}
 	leader.Reseat(func(now replicated.Members) (moves []replicated.Move) {
 		for id := sim.NodeID(1); int(id) <= on.World.Nodes(); id++ {
-			if now.Include(id) && lost(leader, id, disksOf(on, id)) {
+			if now.Include(id) && mistakenForOldMember(leader, id, disksOf(on, id)) {
 				moves = append(moves, replicated.Move{Node: id})
 			}
 		}

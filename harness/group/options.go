@@ -46,21 +46,21 @@ func Draw(r *harness.Run, l Limits) Options {
 		PreVote:         !d.Chance(sim.Million / 4),
 		CheckQuorum:     !d.Chance(sim.Million / 4),
 		MaxBatch:        []int{1, 1, 1, 64}[d.Below(4)],
-		Spared:          spared(r),
+		Spared:          countSurvivors(r),
 		Seed:            r.Plan.Seed,
 		Beside:          r.Plan.ClientNode(r.Plan.Clients + 1),
 	}
 	if o.Limit = oddLimit(r.Plan); o.Limit > 0 {
 		o.MaxBatch = o.Limit
 	}
-	if disturbed(r.Plan) {
+	if hasPermanentDisruption(r.Plan) {
 		o.PreVote, o.CheckQuorum = true, true
 	}
 	return o
 }
 
-// spared counts the members that go on. Where disks err, these may stop any but a majority: see Group.stopped.
-func spared(r *harness.Run) int {
+// countSurvivors counts the members that go on. Where disks err, these may stop any but a majority: see Group.stopped.
+func countSurvivors(r *harness.Run) int {
 	errs := []string{"sync_error", "journal_error", "disk_full", "read_error", "bit_rot", "misdirected_write", "wipe"}
 	if slices.ContainsFunc(r.Plan.Faults, func(e nemesis.Event) bool { return slices.Contains(errs, nemesis.KindName(e.Fault)) }) {
 		return nemesis.Majority(r.Plan.Nodes)
@@ -68,13 +68,13 @@ func spared(r *harness.Run) int {
 	return len(r.Core())
 }
 
-// disturbed reports whether a plan has faults that last for ever and leave their nodes a voice in the core: it is heard
+// hasPermanentDisruption reports whether a plan has faults that last for ever and leave their nodes a voice in the core: it is heard
 // there, but does not hear, or hears at times only, or has a clock of its own. Without CheckQuorum, a leader that hears
 // nobody is followed for ever; without PreVote, a member that hears nobody deposes one leader after the other by its terms
 // (thesis, sections 6.2 and 9.6; Howard and Abraham, "Raft does not guarantee liveness in the face of network faults",
 // decentralizedthoughts.github.io, 2020; Ng, Haridi and Carbone, "Omni-Paxos", EuroSys 2023, section 2). So Raft promises
 // progress only with both, and raft/deposed shows what happens without.
-func disturbed(p nemesis.Plan) bool {
+func hasPermanentDisruption(p nemesis.Plan) bool {
 	return slices.ContainsFunc(p.Faults, func(e nemesis.Event) bool {
 		return e.Until == nemesis.Forever && !nemesis.Silences(e.Fault, p.Core)
 	})

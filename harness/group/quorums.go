@@ -93,7 +93,7 @@ func (g *Group) deafSince(id sim.NodeID) (since clock.Time, deaf bool) {
 		heard := func(other sim.NodeID) bool {
 			return !slices.ContainsFunc(cuts[:i+1], func(c cut) bool { return c.from == other })
 		}
-		if !g.decides(id, heard) {
+		if !g.isQuorum(id, heard) {
 			return cuts[i].at, true
 		}
 	}

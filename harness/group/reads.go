@@ -30,15 +30,15 @@ func (g *Group) watchReads() {
 		group:  g,
 		floors: make([][]floor, g.run.Plan.Nodes+1),
 	}
-	sim.On(g.run.World, func(_ *sim.Step, f replicated.Committed) { r.commit(f.Index) })
-	sim.On(g.run.World, func(s *sim.Step, f replicated.ReadServed) { r.serve(s.Node, f) })
+	sim.On(g.run.World, func(_ *sim.Step, f replicated.Committed) { r.recordCommit(f.Index) })
+	sim.On(g.run.World, func(s *sim.Step, f replicated.ReadServed) { r.checkServedRead(s.Node, f) })
 	sim.On(g.run.World, func(s *sim.Step, _ replicated.Recovered) {
 		r.floors[s.Node] = append(r.floors[s.Node][:0], floor{0, r.committed})
 	})
 }
 
-// commit takes down how many reads each server has asked for so far: those that come later must cover the entry.
-func (r *reads) commit(index uint64) {
+// recordCommit takes down how many reads each server has asked for so far: those that come later must cover the entry.
+func (r *reads) recordCommit(index uint64) {
 	if index <= r.committed {
 		return
 	}
@@ -56,7 +56,7 @@ func (r *reads) commit(index uint64) {
 	}
 }
 
-func (r *reads) serve(id sim.NodeID, f replicated.ReadServed) {
+func (r *reads) checkServedRead(id sim.NodeID, f replicated.ReadServed) {
 	if r.covers == nil {
 		r.covers = r.group.run.Checks.Always("a confirmed read covers what was committed before it")
 	}

@@ -25,20 +25,22 @@ func Records(name, doc string, p Protocol) *harness.Scenario {
 	s.Space.Ops = nemesis.Range[int]{Min: 60, Max: 90} // all on one log, whose history is judged whole
 	s.Space.Small, s.Space.Focus = sim.Million/2, sim.Million/2
 	s.Space.Roles = []string{"leader", "next leader", "next voter", "next committer", "next committer", "next committer", "next committer"}
-	s.Space = p.aim(s.Space)
+	s.Space = p.pruneTriggers(s.Space)
 	s.Build = func(r *harness.Run) {
 		log := watchRecords(r)
 		r.State = log
-		Service{Protocol: p, Op: log.op, Tail: appendAndRead}.Build(r)
+		Service{Protocol: p, Op: log.trackOp, Tail: appendAndRead}.Build(r)
 	}
 	s.Judge = func(r *harness.Run) {
-		r.State.(*records).judge(r)
+		r.State.(*records).checkHistory(r)
 		sawInfo(r)
 	}
 	s.Linear, s.Form = checkers.LogModel, recordsForm
-	s.Fits = func(plan nemesis.Plan) error { return cmp.Or(eachRecordOnce(plan), p.fits(plan), offsets(plan)) }
+	s.Fits = func(plan nemesis.Plan) error {
+		return cmp.Or(eachRecordOnce(plan), p.validatePlan(plan), validateOffsets(plan))
+	}
 	s.Facts = slices.Concat(s.Facts, []string{"Logged"})
-	s.Floors = floors(harness.Floor{Count: "operations", Least: 60}, harness.Floor{Count: "ok", Least: 40},
+	s.Floors = defaultFloors(harness.Floor{Count: "operations", Least: 60}, harness.Floor{Count: "ok", Least: 40},
 		harness.Floor{Count: "clients", Least: 3}, harness.Floor{Count: "crashes with unsynced data", Least: 2})
 	return s
 }
@@ -66,8 +68,8 @@ func eachRecordOnce(p nemesis.Plan) error {
 	return nil
 }
 
-// offsets refuses plans whose reads begin nowhere.
-func offsets(p nemesis.Plan) error {
+// validateOffsets refuses plans whose reads begin nowhere.
+func validateOffsets(p nemesis.Plan) error {
 	return harness.ArgsAre(p, "an offset of 0 or more", func(op nemesis.Op) bool {
 		_, _, err := readRange(op.Arg)
 		return op.Kind == "append" || err == nil
@@ -113,8 +115,8 @@ type records struct {
 // place is where a record is among those of its client, in the order in which they are appended.
 type place struct{ client, seq uint64 }
 
-// op is logOp, and takes the place of a record down.
-func (l *records) op(o nemesis.Op) replicated.Op {
+// trackOp is logOp, and takes the place of a record down.
+func (l *records) trackOp(o nemesis.Op) replicated.Op {
 	op := logOp(o)
 	if _, known := l.place[op.Record]; !known && op.Kind == replicated.LogAppend {
 		l.place[op.Record] = place{uint64(o.Client), uint64(len(l.place) + 1)}
@@ -145,8 +147,8 @@ func watchRecords(r *harness.Run) *records {
 	return l
 }
 
-// judge checks what clients have learned of the log.
-func (l *records) judge(r *harness.Run) {
+// checkHistory checks what clients have learned of the log.
+func (l *records) checkHistory(r *harness.Run) {
 	nothing := r.Situation("a read finds nothing")
 	full := r.Situation("a read finds as much as it may")
 	late := r.Situation("an append that has no answer is in the log")

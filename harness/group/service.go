@@ -26,13 +26,13 @@ func (s Service) Scenario(name, doc string, kinds ...nemesis.OpKind) *harness.Sc
 		Name:  name,
 		Words: serviceWords,
 		Doc:   doc,
-		Space: s.aim(Space(name, kinds...)).OnAnyDisk(),
+		Space: s.pruneTriggers(Space(name, kinds...)).OnAnyDisk(),
 		Tail:  10 * time.Second,
 		Build: s.Build,
 		Judge: sawInfo,
-		Fits:  s.fits,
-		Facts: s.facts(memberFacts, serviceFacts),
-		Floors: floors(harness.Floor{Count: "operations", Least: 100}, harness.Floor{Count: "ok", Least: 60},
+		Fits:  s.validatePlan,
+		Facts: s.filterFacts(memberFacts, serviceFacts),
+		Floors: defaultFloors(harness.Floor{Count: "operations", Least: 100}, harness.Floor{Count: "ok", Least: 60},
 			harness.Floor{Count: "clients", Least: 3}, harness.Floor{Count: "crashes with unsynced data", Least: 3}),
 	}
 }
@@ -58,7 +58,7 @@ func (s Service) Add(r *harness.Run) (g *Group, idle func() bool) {
 		for _, o := range ops {
 			calls = append(calls, replicated.Call{At: o.At, Op: s.Op(o)})
 		}
-		for i, o := range s.tail(r.Scenario.Tail, client, ops) {
+		for i, o := range s.tailOps(r.Scenario.Tail, client, ops) {
 			calls = append(calls, replicated.Call{At: r.Plan.Duration + time.Duration(i)*time.Second, Op: s.Op(o)})
 		}
 		return replicated.NewClient(replicated.ClientConfig{
@@ -84,9 +84,9 @@ func (p Protocol) addBeside(r *harness.Run, l Limits) {
 	}
 }
 
-// tail are the operations of a client once everything is healed, one each second but for the last three: most runs can end with
+// tailOps are the operations of a client once everything is healed, one each second but for the last three: most runs can end with
 // their tail then.
-func (s Service) tail(lasts time.Duration, client int, ops []nemesis.Op) (list []nemesis.Op) {
+func (s Service) tailOps(lasts time.Duration, client int, ops []nemesis.Op) (list []nemesis.Op) {
 	for i := range int(lasts/time.Second) - 3 {
 		if s.Tail != nil {
 			list = append(list, s.Tail(client, i, ops))
@@ -103,7 +103,7 @@ func Election(name, doc string, p Protocol) *harness.Scenario {
 		Name:  name,
 		Words: serviceWords,
 		Doc:   doc,
-		Space: p.aim(electionSpace(name)),
+		Space: p.pruneTriggers(electionSpace(name)),
 		Tail:  10 * time.Second,
 		Build: func(r *harness.Run) {
 			WatchElections(r)
@@ -112,9 +112,9 @@ func Election(name, doc string, p Protocol) *harness.Scenario {
 			g.FollowOne()
 			g.ShareLog()
 		},
-		Fits:   p.fits,
-		Facts:  p.facts(memberFacts),
-		Floors: floors(),
+		Fits:   p.validatePlan,
+		Facts:  p.filterFacts(memberFacts),
+		Floors: defaultFloors(),
 	}
 }
 

@@ -70,11 +70,11 @@ func electionSpace(name string) nemesis.Space {
 	return s
 }
 
-// aim leaves out the facts and roles that come only of protocols whose logs have no gaps, or whose members vote.
-func (p Protocol) aim(s nemesis.Space) nemesis.Space {
-	s.Facts = p.facts(s.Facts)
+// pruneTriggers leaves out the facts and roles that come only of protocols whose logs have no gaps, or whose members vote.
+func (p Protocol) pruneTriggers(s nemesis.Space) nemesis.Space {
+	s.Facts = p.filterFacts(s.Facts)
 	s.Roles = slices.DeleteFunc(slices.Clone(s.Roles), func(role string) bool {
-		sample := p.sample()
+		sample := p.sampleMember()
 		_, gapless := sample.(replicated.Entries)
 		_, votes := sample.(replicated.Voting)
 		role = strings.TrimPrefix(role, "next ")
@@ -83,9 +83,9 @@ func (p Protocol) aim(s nemesis.Space) nemesis.Space {
 	return s
 }
 
-// facts are those of some lists that members of this kind state.
-func (p Protocol) facts(lists ...[]string) []string {
-	sample := p.sample()
+// filterFacts are those of some lists that members of this kind state.
+func (p Protocol) filterFacts(lists ...[]string) []string {
+	sample := p.sampleMember()
 	var others []string
 	if _, gapless := sample.(replicated.Entries); !gapless {
 		others = append(others, "Appended", "Committed", "Truncated", "Recovered")
@@ -105,8 +105,8 @@ var (
 	serviceFacts = []string{"DuplicateSuppressed", "ReadRefused", "ReadServed"}
 )
 
-// floors are what half of the seeds reach, clients or not.
-func floors(more ...harness.Floor) []harness.Floor {
+// defaultFloors are what half of the seeds reach, clients or not.
+func defaultFloors(more ...harness.Floor) []harness.Floor {
 	return append(more, harness.Floor{Count: "crashes", Least: 3}, harness.Floor{Count: "planned partition", Least: 2}, harness.Floor{Count: "long pauses", Least: 1},
 		harness.Floor{Count: "leader changes", Least: 2}, harness.Floor{Count: "virtual ms", Least: 30_000})
 }

@@ -28,6 +28,6 @@ func TestReadsMayLimitTheirRecords(t *testing.T) {
 		require.Equal(t, want, logOp(nemesis.Op{Kind: "scan", Arg: arg}))
 	}
 	for _, arg := range []string{"", "+3", "7+", "7+-1", "7+3+1"} {
-		require.Error(t, offsets(nemesis.Plan{Ops: []nemesis.Op{{Kind: "scan", Arg: arg}}}), arg)
+		require.Error(t, validateOffsets(nemesis.Plan{Ops: []nemesis.Op{{Kind: "scan", Arg: arg}}}), arg)
 	}
 }

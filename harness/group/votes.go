@@ -61,7 +61,7 @@ func (g *Group) watchVotes() {
 
 // seesVote looks at the vote in a member's memory. One that its disk has stopped may have none.
 func (g *Group) seesVote(id sim.NodeID, votes *checkers.Votes) {
-	if m := g.member(id); !g.halted(id) {
+	if m := g.member(id); !g.hasHalted(id) {
 		votes.Sees(id, m.Term(), m.(replicated.Voting).Vote())
 	}
 }

@@ -26,25 +26,25 @@ func (g *Group) FollowOne() {
 		Budget: g.limits.Budget,
 		Await: func() (progress uint64, done bool) {
 			now := r.World.Now()
-			l, t := g.leader()
+			l, t := g.findLeader()
 			if l != leader || t != term {
 				leader, term, since = l, t, now
 				if l != sim.Nobody {
 					leaders++
 				}
 			}
-			if !g.enough(l, func(id sim.NodeID) bool { return g.follows(id, l, t) }) {
+			if !g.sustainsLeader(l, func(id sim.NodeID) bool { return g.followsLeader(id, l, t) }) {
 				since = now
 			}
 			return uint64(now.Sub(since)), now.Sub(since) >= g.limits.Lasting
 		},
 		Waiting: func() string {
 			if leaders > 2 {
-				return fmt.Sprintf("no leader lasted %v, out of %d elected; %s", g.limits.Lasting, leaders, g.text())
+				return fmt.Sprintf("no leader lasted %v, out of %d elected; %s", g.limits.Lasting, leaders, g.describeLeadership())
 			}
-			return g.text()
+			return g.describeLeadership()
 		},
-		Excuses: []harness.Excuse{g.stopped()},
+		Excuses: []harness.Excuse{g.excuseDiskHalts()},
 	})
 }
 
@@ -59,9 +59,9 @@ func (g *Group) Answer(idle func() bool) {
 		return progress + g.Replicated(), done
 	}
 	p.Await = g.clients
-	p.Waiting = func() string { return waiting() + "; " + g.text() }
+	p.Waiting = func() string { return waiting() + "; " + g.describeLeadership() }
 	p.Budget = g.limits.Budget
-	p.Excuses = []harness.Excuse{g.stopped()}
+	p.Excuses = []harness.Excuse{g.excuseDiskHalts()}
 	g.run.Liveness("operations in the quiet tail succeed", p)
 }
 
@@ -70,7 +70,7 @@ func (g *Group) Answer(idle func() bool) {
 func (g *Group) ShareLog() {
 	shares := func(id, leader sim.NodeID, end uint64) bool {
 		m := g.member(id)
-		return last(m) == end && m.Committed() == end && g.runs(id) && m.Leader() == leader
+		return lastIndex(m) == end && m.Committed() == end && g.isRunning(id) && m.Leader() == leader
 	}
 	g.run.Liveness("all have the leader's log", harness.Progress{
 		Budget: g.limits.Budget,
@@ -82,50 +82,50 @@ func (g *Group) ShareLog() {
 			if !idle {
 				return progress, false
 			}
-			leader, _ := g.leader()
+			leader, _ := g.findLeader()
 			if leader == sim.Nobody {
 				return progress, false
 			}
-			end := last(g.member(leader))
-			return progress, g.enough(leader, func(id sim.NodeID) bool { return shares(id, leader, end) })
+			end := lastIndex(g.member(leader))
+			return progress, g.sustainsLeader(leader, func(id sim.NodeID) bool { return shares(id, leader, end) })
 		},
 		Waiting: func() string {
-			leader, term := g.leader()
-			if leader == sim.Nobody || len(g.strays(leader, term)) > 0 {
-				return g.text()
+			leader, term := g.findLeader()
+			if leader == sim.Nobody || len(g.findStrays(leader, term)) > 0 {
+				return g.describeLeadership()
 			}
-			end := last(g.member(leader))
+			end := lastIndex(g.member(leader))
 			text := fmt.Sprintf("the leader %s has %d entries", leader, end)
-			for _, id := range g.core() {
+			for _, id := range g.coreMembers() {
 				if m := g.member(id); !shares(id, leader, end) {
-					text += fmt.Sprintf(", %s has %d with commit index %d", id, last(m), m.Committed())
+					text += fmt.Sprintf(", %s has %d with commit index %d", id, lastIndex(m), m.Committed())
 				}
 			}
 			return text
 		},
-		Excuses: []harness.Excuse{g.stopped()},
+		Excuses: []harness.Excuse{g.excuseDiskHalts()},
 	})
 }
 
-// runs reports whether a server can do anything at all.
-func (g *Group) runs(id sim.NodeID) bool {
-	return g.run.World.Up(id) && !g.run.World.Paused(id) && !g.halted(id)
+// isRunning reports whether a server can do anything at all.
+func (g *Group) isRunning(id sim.NodeID) bool {
+	return g.run.World.Up(id) && !g.run.World.Paused(id) && !g.hasHalted(id)
 }
 
-// halted reports whether a member has stopped, for whatever reason.
-func (g *Group) halted(id sim.NodeID) bool {
+// hasHalted reports whether a member has stopped, for whatever reason.
+func (g *Group) hasHalted(id sim.NodeID) bool {
 	m, ok := g.member(id).(replicated.Halting)
 	return ok && g.run.World.Up(id) && m.Halted()
 }
 
 // haltedByDisk reports whether a member has stopped, and an injected fault of its disk explains that. No other halt is excused.
 func (g *Group) haltedByDisk(id sim.NodeID) bool {
-	return g.halted(id) && monitor.DiskHasFailed(g.run, id)
+	return g.hasHalted(id) && monitor.DiskHasFailed(g.run, id)
 }
 
-// core lists the members that must make progress.
-func (g *Group) core() []sim.NodeID {
-	leader, _ := g.leader()
+// coreMembers lists the members that must make progress.
+func (g *Group) coreMembers() []sim.NodeID {
+	leader, _ := g.findLeader()
 	return g.coreOf(leader)
 }
 
@@ -135,26 +135,26 @@ func (g *Group) coreOf(leader sim.NodeID) []sim.NodeID {
 	if leader != sim.Nobody {
 		if m, ok := g.member(leader).(replicated.Changing); ok {
 			members := m.Members()
-			core = slices.DeleteFunc(core, func(id sim.NodeID) bool { return !members.Include(id) || g.lost(leader, id) })
+			core = slices.DeleteFunc(core, func(id sim.NodeID) bool { return !members.Include(id) || g.reliesOnLostDisk(leader, id) })
 		}
 	}
 	return core
 }
 
-// leader returns who leads, with a majority of all members, and in which term; Nobody if nobody does. Others may believe
+// findLeader returns who leads, with a majority of all members, and in which term; Nobody if nobody does. Others may believe
 // to lead, for ever if nobody tells them better.
-func (g *Group) leader() (leader sim.NodeID, term uint64) {
+func (g *Group) findLeader() (leader sim.NodeID, term uint64) {
 	for _, id := range g.run.Servers() {
 		m := g.member(id)
-		if m.Leads() && g.runs(id) && g.decides(id, func(other sim.NodeID) bool { return g.follows(other, id, m.Term()) }) {
+		if m.Leads() && g.isRunning(id) && g.isQuorum(id, func(other sim.NodeID) bool { return g.followsLeader(other, id, m.Term()) }) {
 			return id, m.Term()
 		}
 	}
 	return sim.Nobody, 0
 }
 
-// decides reports whether those for whom something holds are enough to decide, as a member takes the group to be.
-func (g *Group) decides(id sim.NodeID, holds func(sim.NodeID) bool) bool {
+// isQuorum reports whether those for whom something holds are enough to decide, as a member takes the group to be.
+func (g *Group) isQuorum(id sim.NodeID, holds func(sim.NodeID) bool) bool {
 	if m, ok := g.member(id).(replicated.Changing); ok {
 		members := m.Members()
 		return members.Quorum(holds)
@@ -168,22 +168,22 @@ func (g *Group) decides(id sim.NodeID, holds func(sim.NodeID) bool) bool {
 	return n >= nemesis.Majority(g.run.Plan.Nodes)
 }
 
-// enough reports whether what holds of these members is what a leader needs.
-func (g *Group) enough(leader sim.NodeID, holds func(sim.NodeID) bool) bool {
+// sustainsLeader reports whether what holds of these members is what a leader needs.
+func (g *Group) sustainsLeader(leader sim.NodeID, holds func(sim.NodeID) bool) bool {
 	if slices.Contains(g.run.Core(), leader) {
 		return !slices.ContainsFunc(g.coreOf(leader), func(id sim.NodeID) bool { return !holds(id) })
 	}
-	return g.decides(leader, holds)
+	return g.isQuorum(leader, holds)
 }
 
-// strays lists the members of the core that do not follow the leader.
-func (g *Group) strays(leader sim.NodeID, term uint64) []sim.NodeID {
-	return slices.DeleteFunc(g.core(), func(id sim.NodeID) bool { return g.follows(id, leader, term) })
+// findStrays lists the members of the core that do not follow the leader.
+func (g *Group) findStrays(leader sim.NodeID, term uint64) []sim.NodeID {
+	return slices.DeleteFunc(g.coreMembers(), func(id sim.NodeID) bool { return g.followsLeader(id, leader, term) })
 }
 
-func (g *Group) follows(id, leader sim.NodeID, term uint64) bool {
+func (g *Group) followsLeader(id, leader sim.NodeID, term uint64) bool {
 	m := g.member(id)
-	return g.runs(id) && leader != sim.Nobody && m.Leader() == leader && m.Term() == term
+	return g.isRunning(id) && leader != sim.Nobody && m.Leader() == leader && m.Term() == term
 }
 
 // Replicated is the most entries that a leader knew the members of the core to have, all in all. Those that came after
@@ -192,17 +192,17 @@ func (g *Group) Replicated() uint64 {
 	if g.whole {
 		return g.most
 	}
-	core, backlog := g.core(), g.backlog
+	core, backlog := g.coreMembers(), g.backlog
 	for _, id := range core {
 		if g.backlog == 0 {
-			backlog = max(backlog, last(g.member(id)))
+			backlog = max(backlog, lastIndex(g.member(id)))
 		}
 	}
 	g.backlog = backlog
-	if leader, _ := g.leader(); leader != sim.Nobody {
+	if leader, _ := g.findLeader(); leader != sim.Nobody {
 		sum := uint64(0)
 		for _, id := range core {
-			sum += min(g.match(leader, id), backlog)
+			sum += min(g.matchIndex(leader, id), backlog)
 		}
 		g.most = max(g.most, sum)
 		g.whole = g.most == backlog*uint64(len(core))
@@ -210,24 +210,24 @@ func (g *Group) Replicated() uint64 {
 	return g.most
 }
 
-// match is how far a leader takes a member to be; if it does not tell, how far that one is.
-func (g *Group) match(leader, id sim.NodeID) uint64 {
+// matchIndex is how far a leader takes a member to be; if it does not tell, how far that one is.
+func (g *Group) matchIndex(leader, id sim.NodeID) uint64 {
 	if l, ok := g.member(leader).(replicated.Matching); ok {
 		return l.Match(id)
 	}
 	return g.member(id).Committed()
 }
 
-// text says who leads, and who does not follow.
-func (g *Group) text() string {
-	leader, term := g.leader()
-	strays := g.strays(leader, term)
+// describeLeadership says who leads, and who does not follow.
+func (g *Group) describeLeadership() string {
+	leader, term := g.findLeader()
+	strays := g.findStrays(leader, term)
 	text := make([]string, 0, len(strays)+1)
 	if leader == sim.Nobody {
 		text = append(text, "nobody leads")
 	} else {
 		text = append(text, fmt.Sprintf("%s leads in term %d", leader, term))
-		for _, id := range g.core() {
+		for _, id := range g.coreMembers() {
 			if !g.run.Net.Whole(id, leader) {
 				text = append(text, fmt.Sprintf("it cannot reach %s", id))
 			}
@@ -238,21 +238,21 @@ func (g *Group) text() string {
 		switch {
 		case !g.run.World.Up(id):
 			text = append(text, fmt.Sprintf("%s is down", id))
-		case g.halted(id):
+		case g.hasHalted(id):
 			text = append(text, fmt.Sprintf("%s has halted without a disk fault", id))
 		case m.Leader() == sim.Nobody:
 			text = append(text, fmt.Sprintf("%s has no leader in term %d", id, m.Term()))
 		case m.Leader() == id:
 			text = append(text, fmt.Sprintf("%s still leads in term %d", id, m.Term()))
 		default:
-			text = append(text, fmt.Sprintf("%s follows %s in term %d%s", id, m.Leader(), m.Term(), g.state(m.Leader())))
+			text = append(text, fmt.Sprintf("%s follows %s in term %d%s", id, m.Leader(), m.Term(), g.describeServer(m.Leader())))
 		}
 	}
 	return strings.Join(text, ", ")
 }
 
-// state is what is wrong with a server that others follow.
-func (g *Group) state(id sim.NodeID) string {
+// describeServer is what is wrong with a server that others follow.
+func (g *Group) describeServer(id sim.NodeID) string {
 	m := g.member(id)
 	switch {
 	case !g.run.World.Up(id):
@@ -266,14 +266,14 @@ func (g *Group) state(id sim.NodeID) string {
 	}
 }
 
-// stopped is the one excuse: disk faults have halted members, and no member would reach a quorum even if all other halted
+// excuseDiskHalts is the one excuse: disk faults have halted members, and no member would reach a quorum even if all other halted
 // members ran. Nobody boots in the quiet tail, and what is cut then is cut for ever, so that it stays so.
-func (g *Group) stopped() harness.Excuse {
+func (g *Group) excuseDiskHalts() harness.Excuse {
 	return harness.Excuse{Name: "disk errors have left no quorum", Holds: func() bool {
 		stopped := false
 		for _, id := range g.run.Servers() {
 			stopped = stopped || g.haltedByDisk(id)
-			if g.decides(id, func(other sim.NodeID) bool { return g.reaches(id, other) }) {
+			if g.isQuorum(id, func(other sim.NodeID) bool { return g.canReach(id, other) }) {
 				return false
 			}
 		}
@@ -281,8 +281,8 @@ func (g *Group) stopped() harness.Excuse {
 	}}
 }
 
-// reaches reports whether the injected faults let two members run and exchange messages.
-func (g *Group) reaches(id, other sim.NodeID) bool {
+// canReach reports whether the injected faults let two members run and exchange messages.
+func (g *Group) canReach(id, other sim.NodeID) bool {
 	w, net := g.run.World, g.run.Net
 	spared := func(id sim.NodeID) bool { return w.Up(id) && !w.Paused(id) && !g.haltedByDisk(id) }
 	return spared(id) && spared(other) && (other == id || net.Whole(id, other) && net.Whole(other, id))

@@ -146,7 +146,7 @@ func TestWhatDisturbsACore(t *testing.T) {
 		p := elections.Calm(5, ever(time.Second, c.fault))
 		p.Core = core
 		require.NoError(t, p.Check())
-		require.Equal(t, c.disturbed, disturbed(p), "%s", c.fault)
+		require.Equal(t, c.disturbed, hasPermanentDisruption(p), "%s", c.fault)
 	}
 }
 

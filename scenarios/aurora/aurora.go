@@ -23,18 +23,18 @@ import (
 func Scenarios() []*harness.Scenario { return []*harness.Scenario{volume, zones, threeOfSix, unfenced} }
 
 var (
-	volume = scenario("aurora/volume",
+	volume = newScenario("aurora/volume",
 		"An Aurora-style volume that ships only its log: acknowledged writes survive writer failover, and gossip fills gaps.", nil)
 
-	zones = losingZones(scenario("aurora/zones",
+	zones = losingZones(newScenario("aurora/zones",
 		"An Aurora-style volume under outages of whole zones: it stays available with one zone down.", nil))
 
-	threeOfSix = losingWrites(scenario("aurora/three-of-six",
+	threeOfSix = losingWrites(newScenario("aurora/three-of-six",
 		"A demonstration: with quorums of three out of six, recovery misses writes that are on the other three nodes.",
 		func(v *aurora.Volume) { v.WriteQuorum = 3 }),
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 8, Max: 16}, Window: nemesis.Range[time.Duration]{Min: 2 * time.Second, Max: 4 * time.Second}})
 
-	unfenced = losingWrites(scenario("aurora/unfenced",
+	unfenced = losingWrites(newScenario("aurora/unfenced",
 		"A demonstration: storage nodes without epochs accept writes from a deposed writer.",
 		func(v *aurora.Volume) { v.Unfenced = true }))
 )
@@ -68,9 +68,9 @@ func volumeOf(r *harness.Run) aurora.Volume {
 	return v
 }
 
-func scenario(name, doc string, bend func(v *aurora.Volume)) *harness.Scenario {
+func newScenario(name, doc string, bend func(v *aurora.Volume)) *harness.Scenario {
 	return &harness.Scenario{
-		Name: name, Doc: doc, Space: space(name), Tail: 8 * time.Second, Words: words,
+		Name: name, Doc: doc, Space: newSpace(name), Tail: 8 * time.Second, Words: words,
 		Facts: []string{"Filled", "SteppedDown", "Acknowledged", "Suspected", "Returned", "Replaced"},
 		Fits: func(p nemesis.Plan) error {
 			if p.Nodes != nodes {
@@ -78,8 +78,8 @@ func scenario(name, doc string, bend func(v *aurora.Volume)) *harness.Scenario {
 			}
 			return cmp.Or(checkArgs(p, "estrange", 1, 60_000), checkArgs(p, "limit", minLimit, 60_000))
 		},
-		Build:  func(r *harness.Run) { build(r, bend) },
-		Judge:  judge,
+		Build:  func(r *harness.Run) { buildCluster(r, bend) },
+		Judge:  checkFinalState,
 		Linear: checkers.KVModel,
 		Floors: []harness.Floor{
 			{Count: "ok", Least: 60}, {Count: "clients", Least: 3}, {Count: "recoveries", Least: 2}, {Count: "virtual ms", Least: 30_000},
@@ -95,7 +95,7 @@ func checkArgs(p nemesis.Plan, kind string, least, most int) error {
 	})
 }
 
-func space(name string) nemesis.Space {
+func newSpace(name string) nemesis.Space {
 	s := nemesis.DefaultSpace(name)
 	s.Nodes = nemesis.Range[int]{Min: nodes, Max: nodes}
 	s.OpKinds = []nemesis.OpKind{
@@ -103,7 +103,7 @@ func space(name string) nemesis.Space {
 		{Kind: "delete", Weight: 1, Key: true},
 		{Kind: "get", Weight: 5, Key: true},
 		{Kind: "glance", Weight: 4, Key: true},
-		{Kind: "estrange", Weight: 2, Arg: awhile}, // instances do not hear each other, so that one takes over while another one goes on
+		{Kind: "estrange", Weight: 2, Arg: drawDuration}, // instances do not hear each other, so that one takes over while another one goes on
 		// The first one sets Volume.Limit for the whole run. It is in the plan so that saved plans without it keep their limit.
 		{Kind: "limit", Weight: 1, Arg: drawLimit},
 	}
@@ -129,8 +129,8 @@ func space(name string) nemesis.Space {
 	return s
 }
 
-// awhile is a time in milliseconds, as often a short one as a long one.
-func awhile(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
+// drawDuration is a time in milliseconds, as often a short one as a long one.
+func drawDuration(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 	return strconv.Itoa(1 + below(100<<below(7)))
 }
 
@@ -150,8 +150,8 @@ func losingWrites(s *harness.Scenario, faults ...nemesis.FaultKind) *harness.Sce
 	return kit.Minimal(s, kit.Always(acknowledgedStays), faults...)
 }
 
-// build adds the nodes, the clients, and what never fails: the metadata service and the archive.
-func build(r *harness.Run, bend func(v *aurora.Volume)) {
+// buildCluster adds the nodes, the clients, and what never fails: the metadata service and the archive.
+func buildCluster(r *harness.Run, bend func(v *aurora.Volume)) {
 	v := volumeOf(r)
 	if bend != nil {
 		bend(&v)
@@ -165,24 +165,24 @@ func build(r *harness.Run, bend func(v *aurora.Volume)) {
 		return aurora.NewStorage(v)
 	})
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) {
-		(&client{run: r, watch: w, p: p, volume: aurora.NewClient(p, v), number: number}).work(ops)
+		(&client{run: r, watch: w, p: p, volume: aurora.NewClient(p, v), number: number}).runOps(ops)
 	})
 	r.AddBystander(func(sim.NodeID) sim.Node { return aurora.NewMetadata(v) })
 	r.AddBystander(func(sim.NodeID) sim.Node { return w.backups })
 	monitor.Sends(r, w.onSend)
 	for _, op := range r.Plan.Ops {
 		if op.Kind == "estrange" {
-			r.World.At(clock.Time(op.At), func() { estrange(r, v, op) })
+			r.World.At(clock.Time(op.At), func() { partitionInstances(r, v, op) })
 		}
 	}
 	if r.Scenario.Anomaly == "" {
-		r.Liveness("clients are served once faults are over", served(r, idle))
+		r.Liveness("clients are served once faults are over", tailProgress(r, idle))
 		w.awaitCopies()
 		monitor.WatchHalts(r, monitor.Is[aurora.Stopped])
 	}
 }
 
-func estrange(r *harness.Run, v aurora.Volume, op nemesis.Op) {
+func partitionInstances(r *harness.Run, v aurora.Volume, op nemesis.Op) {
 	ms, _ := strconv.Atoi(op.Arg) // Fits has looked at it
 	heal := r.Net.Cut(netsim.Between(v.Instances, v.Instances))
 	r.World.At(clock.Time(min(op.At+time.Duration(ms)*time.Millisecond, r.Plan.Duration)), heal)

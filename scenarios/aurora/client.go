@@ -24,31 +24,31 @@ type client struct {
 	number int
 }
 
-func (c *client) work(ops []nemesis.Op) {
+func (c *client) runOps(ops []nemesis.Op) {
 	key := c.run.Scenario.Space.Keys[0]
 	for _, op := range c.run.Due(c.p, ops) {
 		if op.Key != "" {
 			key = op.Key
-			c.do(op.Kind, op.Key, op.Value)
+			c.runOp(op.Kind, op.Key, op.Value)
 		}
 	}
 	for second := range c.run.TailSeconds(c.p) {
 		for try := 0; ; try++ { // a write that nobody knows about is another one when it is tried again
-			if second%2 == 0 && c.do("put", key, fmt.Sprintf("t%d.%d.%d", c.number, second, try)) || second%2 == 1 && c.do("get", key, "") {
+			if second%2 == 0 && c.runOp("put", key, fmt.Sprintf("t%d.%d.%d", c.number, second, try)) || second%2 == 1 && c.runOp("get", key, "") {
 				break
 			}
 		}
 	}
 }
 
-// do is one operation. It is false if the client does not know what came of it.
-func (c *client) do(kind, key, value string) bool {
+// runOp is one operation. It is false if the client does not know what came of it.
+func (c *client) runOp(kind, key, value string) bool {
 	end := c.p.Elapsed() + patience
 	switch kind {
 	case "put":
-		return c.write(checkers.Put{Key: key, Text: value}, key, value, end)
+		return c.writeKey(checkers.Put{Key: key, Text: value}, key, value, end)
 	case "delete":
-		return c.write(checkers.Delete{Key: key}, key, "", end)
+		return c.writeKey(checkers.Delete{Key: key}, key, "", end)
 	case "get":
 		op := c.p.Op(checkers.Get{Key: key})
 		value, err := c.volume.Read(key, end)
@@ -57,18 +57,18 @@ func (c *client) do(kind, key, value string) bool {
 			return false
 		}
 		op.OK(checkers.Value{Text: value, Found: value != ""})
-		c.watch.read(key, value)
+		c.watch.checkRead(key, value)
 	case "glance": // which may be old, and so is no operation of the history
 		row, index, err := c.volume.Glance(key, end)
 		if err != nil {
 			return false
 		}
-		c.watch.glance(key, row, index)
+		c.watch.checkRowAndIndex(key, row, index)
 	}
 	return true
 }
 
-func (c *client) write(input any, key, value string, end time.Duration) bool {
+func (c *client) writeKey(input any, key, value string, end time.Duration) bool {
 	op := c.p.Op(input)
 	err := c.volume.Write(key, value, end)
 	switch {
@@ -85,8 +85,8 @@ func (c *client) write(input any, key, value string, end time.Duration) bool {
 	return err == nil
 }
 
-// served is the progress of clients in the quiet tail: each of them tries until it has what it wants.
-func served(r *harness.Run, idle func() bool) harness.Progress {
+// tailProgress is the progress of clients in the quiet tail: each of them tries until it has what it wants.
+func tailProgress(r *harness.Run, idle func() bool) harness.Progress {
 	answers := func() (n uint64) {
 		for _, op := range r.World.History() {
 			if op.Invoked >= r.QuietFrom() && op.Outcome == sim.OK {

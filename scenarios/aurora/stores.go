@@ -94,7 +94,7 @@ func (s *stores) checkOpened(id sim.NodeID, m *aurora.Opened) {
 func (s *stores) checkKept(id sim.NodeID, group int, has []*aurora.Record) {
 	acknowledged := s.nodes[id].records[group]
 	for _, at := range acknowledged {
-		if !s.contains(has, at) && !s.writers.truncated(at) {
+		if !s.contains(has, at) && !s.writers.isTruncated(at) {
 			s.keeps.Violatef("%v has lost or changed record %v, which it has acknowledged", id, s.writers.records[at])
 			return
 		}

@@ -87,7 +87,7 @@ func watchVolume(r *harness.Run, v aurora.Volume) *watch {
 			recovering = false
 			r.Contents.Add("recoveries", 1)
 			r.SetRole("writer", s.Node)
-			w.recovered(f.History)
+			w.recordRecovery(f.History)
 			w.writers.checkDurable(f.History.Epoch, endOf(f.History))
 		case aurora.Wrote:
 			r.SetRole("author", s.Node)
@@ -97,7 +97,7 @@ func watchVolume(r *harness.Run, v aurora.Volume) *watch {
 			w.writes = append(w.writes, f)
 			w.at[f.Value] = f.At
 		case aurora.Acknowledged:
-			w.acknowledged(f)
+			w.checkAck(f)
 			w.writers.checkDurable(f.Epoch, f.At)
 		case aurora.Returned:
 			returned.Hold()
@@ -135,8 +135,8 @@ func (w *watch) valueAt(key string, point aurora.LSN) string {
 	return latest.Value
 }
 
-// recovered takes in which records count from now on.
-func (w *watch) recovered(h *aurora.History) {
+// recordRecovery takes in which records count from now on.
+func (w *watch) recordRecovery(h *aurora.History) {
 	if h.Epoch < w.history.Epoch { // one that is out by now, and does not know it
 		return
 	}
@@ -158,7 +158,7 @@ func (w *watch) recovered(h *aurora.History) {
 	}
 }
 
-func (w *watch) acknowledged(f aurora.Acknowledged) {
+func (w *watch) checkAck(f aurora.Acknowledged) {
 	w.acked = append(w.acked, f.At)
 	if f.Epoch >= w.history.Epoch && !w.history.Annuls(f.At) {
 		return // no later recovery to compare with yet
@@ -177,8 +177,8 @@ func (w *watch) checkAnswer(key, value string, done bool) {
 	})
 }
 
-// read takes in a value that a client was told.
-func (w *watch) read(key, value string) {
+// checkRead takes in a value that a client was told.
+func (w *watch) checkRead(key, value string) {
 	if value == "" {
 		w.missing()
 		return
@@ -194,21 +194,21 @@ func (w *watch) read(key, value string) {
 	})
 }
 
-// glance takes in what a replica has shown of a row and its index entry.
-func (w *watch) glance(key, row, index string) {
-	w.read(key, row)
+// checkRowAndIndex takes in what a replica has shown of a row and its index entry.
+func (w *watch) checkRowAndIndex(key, row, index string) {
+	w.checkRead(key, row)
 	if row == "" && index == "" {
 		return
 	}
 	w.whole.Check(row == index, func() string { return fmt.Sprintf("the row of %s is %q, but its index entry is %q", key, row, index) })
 }
 
-// judge looks into the nodes when all is over.
-func judge(r *harness.Run) {
+// checkFinalState looks into the nodes when all is over.
+func checkFinalState(r *harness.Run) {
 	w := r.State.(*watch)
 	for _, id := range r.Servers() {
 		if node, ok := r.World.Node(id).(*aurora.Storage); ok {
-			w.kept(id, node)
+			w.checkTruncation(id, node)
 		}
 	}
 	for quarter := range 4 {
@@ -217,8 +217,8 @@ func judge(r *harness.Run) {
 	w.backups.checkRestore(r.World.Now())
 }
 
-// kept looks for truncated records on a node that should know better.
-func (w *watch) kept(id sim.NodeID, node *aurora.Storage) {
+// checkTruncation looks for truncated records on a node that should know better.
+func (w *watch) checkTruncation(id sim.NodeID, node *aurora.Storage) {
 	if node.Epoch() != w.history.Epoch {
 		return
 	}

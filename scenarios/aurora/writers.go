@@ -108,7 +108,7 @@ func (w *writers) onReceive(from sim.NodeID, msg sim.Message) {
 	case *aurora.Regrouped:
 		if t := w.findTerm(m.Epoch); t != nil && m.Now.Version > t.groups[m.Group].members.Version {
 			t.groups[m.Group].members = m.Now
-			t.groups[m.Group].recount(w.volume.WriteQuorum)
+			t.groups[m.Group].recountAcks(w.volume.WriteQuorum)
 		}
 	}
 }
@@ -118,11 +118,11 @@ func (g *groupState) addAck(from sim.NodeID, m *aurora.Ack, quorum int) {
 	ack.Complete, ack.Round = max(ack.Complete, m.Complete), max(ack.Round, m.Round)
 	grown := ack.Complete > g.stored || !g.fenced
 	if g.acks[from] = ack; grown {
-		g.recount(quorum)
+		g.recountAcks(quorum)
 	}
 }
 
-func (g *groupState) recount(quorum int) {
+func (g *groupState) recountAcks(quorum int) {
 	g.fenced = g.fenced || g.hasQuorum(quorum, func(a aurora.Ack) bool { return a.Round > 0 })
 	for _, set := range g.members.Sets {
 		for _, id := range set {
@@ -319,7 +319,7 @@ func (w *writers) tailOf(group int, h *aurora.History, point aurora.LSN) aurora.
 	return 0
 }
 
-// truncated reports whether any recovery has annulled a record, even an interrupted one: a node may have dropped it since.
-func (w *writers) truncated(at aurora.LSN) bool {
+// isTruncated reports whether any recovery has annulled a record, even an interrupted one: a node may have dropped it since.
+func (w *writers) isTruncated(at aurora.LSN) bool {
 	return slices.ContainsFunc(w.terms, func(t *term) bool { return t.history != nil && t.history.Annuls(at) })
 }

@@ -38,7 +38,7 @@ func init() {
 		Draw: func(f *ZoneOutage, d *nemesis.Drawing, _ nemesis.FaultKind) {
 			f.Target, f.Cut = d.Target(), d.Below(2) == 0
 		},
-		Strike:      ZoneOutage.strike,
+		Strike:      ZoneOutage.inject,
 		StrikesDown: true,
 		Harms:       func(ZoneOutage, []sim.NodeID) string { return "a zone outage must have an end" },
 		Nodes:       zoneCount,
@@ -46,7 +46,7 @@ func init() {
 	})
 }
 
-func (f ZoneOutage) strike(on *nemesis.Scene, near sim.NodeID, _ time.Duration) (heal func()) {
+func (f ZoneOutage) inject(on *nemesis.Scene, near sim.NodeID, _ time.Duration) (heal func()) {
 	var zone, others []sim.NodeID
 	for id := sim.NodeID(1); on.Disk(id) != nil; id++ {
 		if id%zoneCount == near%zoneCount {

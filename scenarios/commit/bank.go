@@ -24,7 +24,7 @@ var kinds = []nemesis.OpKind{
 	{Kind: "total", Weight: 3},                                   // which reads all accounts, and changes none
 }
 
-func fits(p nemesis.Plan) error {
+func validatePlan(p nemesis.Plan) error {
 	if p.Nodes < 2 {
 		return errors.New("nodes: a coordinator and at least one participant are required")
 	}
@@ -53,7 +53,7 @@ type bank struct {
 	refused, one func() // situations
 }
 
-func open(r *harness.Run) *bank {
+func newBank(r *harness.Run) *bank {
 	b := &bank{
 		watch: newWatch(r), limits: kit.NewLimits(r.Plan, roundTrip(r.Plan), 100), asked: make(map[string][]commit.Change),
 		refused: r.Situation("a transaction is asked for again, since another was in its way"),
@@ -63,17 +63,17 @@ func open(r *harness.Run) *bank {
 	return b
 }
 
-// work adds the clients, and demands that all comes to an end once faults are over.
-func (b *bank) work(open func(p *sim.Proc, number int) teller) {
+// addClients adds the clients, and demands that all comes to an end once faults are over.
+func (b *bank) addClients(open func(p *sim.Proc, number int) teller) {
 	r := b.run
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) {
 		t := open(p, number)
 		for i, op := range r.Due(p, ops) {
-			b.do(p, t, op, fmt.Sprintf("c%d.%d", number, i+1), b.limits.Deadline)
+			b.runOp(p, t, op, fmt.Sprintf("c%d.%d", number, i+1), b.limits.Deadline)
 		}
 		for i := range r.TailSeconds(p) {
 			op := nemesis.Op{Kind: kinds[(number+i)%len(kinds)].Kind, Key: accounts[(number+i)%len(accounts)], Arg: strconv.Itoa(1 + i)}
-			b.do(p, t, op, fmt.Sprintf("c%d.%d", number, len(ops)+i+1), sim.Forever)
+			b.runOp(p, t, op, fmt.Sprintf("c%d.%d", number, len(ops)+i+1), sim.Forever)
 		}
 	})
 	tail := r.TailOps(idle)
@@ -90,8 +90,8 @@ func (b *bank) work(open func(p *sim.Proc, number int) teller) {
 	}.After(tail))
 }
 
-// do carries out an operation by one transaction after the other, until one commits.
-func (b *bank) do(p *sim.Proc, t teller, op nemesis.Op, name string, patience time.Duration) {
+// runOp carries out an operation by one transaction after the other, until one commits.
+func (b *bank) runOp(p *sim.Proc, t teller, op nemesis.Op, name string, patience time.Duration) {
 	looks, changed, amount := accounts, []string(nil), int64(0)
 	if op.Kind != "total" {
 		n, _ := strconv.Atoi(op.Arg)
@@ -113,7 +113,7 @@ func (b *bank) do(p *sim.Proc, t teller, op nemesis.Op, name string, patience ti
 	}
 	operation, began := p.Op(txn), p.Elapsed()
 	for tries := 1; ; tries++ {
-		changes, seen, sum, ok := b.look(t, looks)
+		changes, seen, sum, ok := b.readAccounts(t, looks)
 		fate := commit.IsAborted
 		if ok {
 			for i, account := range changed {
@@ -141,8 +141,8 @@ func (b *bank) do(p *sim.Proc, t teller, op nemesis.Op, name string, patience ti
 	}
 }
 
-// look reads accounts: for a transaction that rests on them, and for the history. It is false if a party does not answer.
-func (b *bank) look(t teller, names []string) (rests []commit.Change, seen checkers.Txn, sum int64, ok bool) {
+// readAccounts reads accounts: for a transaction that rests on them, and for the history. It is false if a party does not answer.
+func (b *bank) readAccounts(t teller, names []string) (rests []commit.Change, seen checkers.Txn, sum int64, ok bool) {
 	for _, account := range names {
 		entries, ok := t.Read(account, b.limits.Retry)
 		if !ok {
@@ -158,8 +158,8 @@ func (b *bank) look(t teller, names []string) (rests []commit.Change, seen check
 	return rests, seen, sum, true
 }
 
-// judge looks at accounts once all is over. What parties still have under way would be missing, so that is demanded first.
-func (b *bank) judge() {
+// checkAccounts looks at accounts once all is over. What parties still have under way would be missing, so that is demanded first.
+func (b *bank) checkAccounts() {
 	has := make(map[string]bool) // by account and name
 	for _, account := range accounts {
 		for _, e := range b.contents(account) {

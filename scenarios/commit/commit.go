@@ -18,44 +18,44 @@ func Scenarios() []*harness.Scenario {
 }
 
 var (
-	twoPhase = scenario("commit/two-phase",
+	twoPhase = newScenario("commit/two-phase",
 		"Two-phase commit with presumed abort: participants agree, and block while the coordinator is down.",
 		func(r *harness.Run) { buildTwoPhase(r, 0) })
 
-	heuristic = disagreeing(scenario("commit/heuristic",
+	heuristic = disagreeing(newScenario("commit/heuristic",
 		"A demonstration: in-doubt participants time out and abort heuristically, as in XA, after others have committed.",
 		func(r *harness.Run) { buildTwoPhase(r, 3) }), "crash")
 
-	threePhase = withoutCuts(scenario("commit/three-phase",
+	threePhase = withoutCuts(newScenario("commit/three-phase",
 		"Three-phase commit: participants finish without their coordinator, provided that crashes are the only faults.",
 		buildThreePhase))
 
-	partitioned = disagreeing(withoutCuts(scenario("commit/three-phase-partitioned",
+	partitioned = disagreeing(withoutCuts(newScenario("commit/three-phase-partitioned",
 		"A demonstration: under a partition, each side of three-phase commit presumes the other crashed and decides alone.",
 		buildThreePhase)), "isolate")
 
-	onLogs = onGroups(scenario("commit/replicated",
+	onLogs = onGroups(newScenario("commit/replicated",
 		"Two-phase commit across Raft groups: transactions make progress while a node is down.", buildReplicated))
 )
 
-func scenario(name, doc string, build func(r *harness.Run)) *harness.Scenario {
+func newScenario(name, doc string, build func(r *harness.Run)) *harness.Scenario {
 	return &harness.Scenario{
 		Name:  name,
 		Words: words,
 		Doc:   doc,
-		Space: space(name),
+		Space: newSpace(name),
 		Tail:  10 * time.Second,
 		Facts: []string{"Aborted", "Doubts", "Recovered", "Presumed", "Forgotten", "Resumed"},
-		Fits:  fits,
+		Fits:  validatePlan,
 		Build: build,
-		Judge: func(r *harness.Run) { r.State.(*bank).judge() },
+		Judge: func(r *harness.Run) { r.State.(*bank).checkAccounts() },
 		Floors: []harness.Floor{{Count: "ok", Least: 60}, {Count: "clients", Least: 3}, {Count: "crashes", Least: 3},
 			{Count: "virtual ms", Least: 30_000}},
 	}
 }
 
-// space has disks that keep what they have synced, and do not fail: of everything there is one copy.
-func space(name string) nemesis.Space {
+// newSpace has disks that keep what they have synced, and do not fail: of everything there is one copy.
+func newSpace(name string) nemesis.Space {
 	s := nemesis.DefaultSpace(name)
 	s.Nodes = nemesis.Range[int]{Min: 3, Max: 6}
 	s.OpKinds = kinds
@@ -103,12 +103,12 @@ func roundTrip(p nemesis.Plan) time.Duration {
 	return 10*time.Millisecond + 2*p.Link.Slowest() + time.Duration(5+3*p.Clients)*p.Disk.SyncMax
 }
 
-// coordinators are the first nodes, so many; all others are parties.
-func coordinators(p nemesis.Plan) int { return max(1, p.Nodes/3-p.Nodes/6) }
+// countCoordinators are the first nodes, so many; all others are parties.
+func countCoordinators(p nemesis.Plan) int { return max(1, p.Nodes/3-p.Nodes/6) }
 
 // buildTwoPhase has parties abort by themselves after so many times the time for an answer; 0: they never do.
 func buildTwoPhase(r *harness.Run, alone time.Duration) {
-	b := open(r)
+	b := newBank(r)
 	presumed := r.Checks.Sometimes("an abort was presumed")
 	r.World.Watch(func(s *sim.Step) {
 		if _, ok := s.Payload.(commit.Presumed); ok {
@@ -116,27 +116,27 @@ func buildTwoPhase(r *harness.Run, alone time.Duration) {
 		}
 	})
 	c := commit.Config{Answer: b.limits.Retry, Alone: alone * b.limits.Retry}
-	b.serve(func() sim.Node { return commit.NewCoordinator(c) }, func() sim.Node { return commit.NewParty(c) })
+	b.addNodes(func() sim.Node { return commit.NewCoordinator(c) }, func() sim.Node { return commit.NewParty(c) })
 	if ballots := watchBallots(r); alone == 0 { // a party that decides by itself breaks its promise on purpose
 		ballots.watchPresumedAbort()
 	}
 }
 
 func buildThreePhase(r *harness.Run) {
-	b := open(r)
+	b := newBank(r)
 	c := commit.Config{Answer: b.limits.Retry}
 	b.watchSuccessors(time.Duration(r.Plan.Nodes+1) * 6 * b.limits.Retry) // each party may have its turn, and crash as well
-	b.serve(func() sim.Node { return commit.NewThreePhaseCoordinator(c) }, func() sim.Node { return commit.NewThreePhaseParty(c) })
+	b.addNodes(func() sim.Node { return commit.NewThreePhaseCoordinator(c) }, func() sim.Node { return commit.NewThreePhaseParty(c) })
 	if ballots := watchBallots(r); r.Scenario.Anomaly == "" { // a partition breaks this rule first, and then the decision
 		ballots.watchPreCommits()
 	}
 }
 
-// serve adds coordinators, parties and clients.
-func (b *bank) serve(coordinator, party func() sim.Node) {
+// addNodes adds coordinators, parties and clients.
+func (b *bank) addNodes(coordinator, party func() sim.Node) {
 	r := b.run
 	b.watchCrashes()
-	first := coordinators(r.Plan)
+	first := countCoordinators(r.Plan)
 	b.home = func(account string) sim.NodeID {
 		return sim.NodeID(first + 1 + slices.Index(accounts, account)%(r.Plan.Nodes-first))
 	}
@@ -157,7 +157,7 @@ func (b *bank) serve(coordinator, party func() sim.Node) {
 		}
 		return transactions
 	}
-	b.work(func(p *sim.Proc, number int) teller {
+	b.addClients(func(p *sim.Proc, number int) teller {
 		return commit.NewClient(p, commit.ClientConfig{Coordinator: sim.NodeID(1 + number%first), Home: b.home})
 	})
 }

@@ -34,7 +34,7 @@ func (w *watch) watchCrashes() {
 				dead.Hold()
 			}
 		case commit.Recovered:
-			entries := w.recovers(s.Node.String(), f)
+			entries := w.checkRecovery(s.Node.String(), f)
 			if f.Entries != entries {
 				outlasts.Violatef("%v has %d entries after a crash, but had %d before", s.Node, f.Entries, entries)
 			}
@@ -46,15 +46,15 @@ func (w *watch) watchCrashes() {
 	})
 }
 
-// recovers takes in what a party has found on its disk, and returns how many entries it should have. Of a promise that is not there the end
+// checkRecovery takes in what a party has found on its disk, and returns how many entries it should have. Of a promise that is not there the end
 // may be: the crash came before the party could say so. Else the party takes the transaction for aborted.
-func (w *watch) recovers(who string, f commit.Recovered) (entries int) {
+func (w *watch) checkRecovery(who string, f commit.Recovered) (entries int) {
 	p := w.party(who)
 	ended := slices.DeleteFunc(slices.Clone(p.doubts), func(d commit.Promised) bool { return slices.Contains(f.Doubts, d.Tx) })
 	writing := slices.DeleteFunc(slices.Clone(ended), func(d commit.Promised) bool { return d.Writes == 0 }) // few: each has accounts to itself
 	committed := w.guessCommitted(writing, f.Entries-p.entries)
 	for _, d := range ended {
-		w.end(who, d.Tx, slices.Contains(committed, d.Tx))
+		w.recordOutcome(who, d.Tx, slices.Contains(committed, d.Tx))
 	}
 	return p.entries
 }

@@ -31,7 +31,7 @@ func onGroups(s *harness.Scenario) *harness.Scenario {
 		if p.Nodes < copies {
 			return fmt.Errorf("nodes: at least %d are required, one for each member of a group", copies)
 		}
-		return fits(p)
+		return validatePlan(p)
 	}
 	return s
 }
@@ -61,7 +61,7 @@ func clusterOf(p nemesis.Plan, l group.Limits) commit.Cluster {
 
 func buildReplicated(r *harness.Run) {
 	l := group.LimitsOf(r.Plan)
-	c, b := clusterOf(r.Plan, l), open(r)
+	c, b := clusterOf(r.Plan, l), newBank(r)
 	b.limits = kit.Limits{Retry: l.Retry, Deadline: 3 * l.Patience, Budget: 4*l.Budget + r.Plan.Duration}
 	home := func(account string) (party int) { return 1 + slices.Index(accounts, account)%len(c.Parties) }
 	b.home = func(account string) sim.NodeID { return sim.NodeID(home(account)) }
@@ -101,7 +101,7 @@ func buildReplicated(r *harness.Run) {
 		}
 		return entries
 	}
-	b.work(func(p *sim.Proc, _ int) teller { return commit.NewGroupClient(p, c, home) })
+	b.addClients(func(p *sim.Proc, _ int) teller { return commit.NewGroupClient(p, c, home) })
 	watchGroupVotes(r)
 }
 

@@ -39,7 +39,7 @@ func watchBallots(r *harness.Run) *ballots {
 	b := &ballots{run: r, txs: make(map[commit.Tx]*ballot)}
 	unanimous := r.Checks.Always(allVoted)
 	check := func(by sim.NodeID, tx commit.Tx) {
-		missing := b.find(tx, func(_ sim.NodeID, p *participant) bool { return !p.agreed })
+		missing := b.findParties(tx, func(_ sim.NodeID, p *participant) bool { return !p.agreed })
 		unanimous.Check(len(missing) == 0, func() string { return fmt.Sprintf("%v commits %v without the votes of %v", by, tx, missing) })
 	}
 	monitor.Sends(r, b.recordPacket)
@@ -96,8 +96,8 @@ func (b *ballots) party(tx commit.Tx, id sim.NodeID) *participant {
 	return parties[id]
 }
 
-// find lists the parties of a transaction that match.
-func (b *ballots) find(tx commit.Tx, matches func(id sim.NodeID, p *participant) bool) (found []sim.NodeID) {
+// findParties lists the parties of a transaction that match.
+func (b *ballots) findParties(tx commit.Tx, matches func(id sim.NodeID, p *participant) bool) (found []sim.NodeID) {
 	for _, id := range b.run.Servers() {
 		if p := b.ballot(tx).parties[id]; p != nil && matches(id, p) {
 			found = append(found, id)
@@ -113,7 +113,7 @@ func (b *ballots) watchPresumedAbort() {
 	w := b.run.World
 	remembered := b.run.Checks.Always("a coordinator remembers a commit until all parties have acknowledged it")
 	check := func(coordinator sim.NodeID, tx commit.Tx, remembers bool) {
-		waiting := b.find(tx, func(_ sim.NodeID, p *participant) bool { return p.promised && !p.acked })
+		waiting := b.findParties(tx, func(_ sim.NodeID, p *participant) bool { return p.promised && !p.acked })
 		remembered.Check(remembers || len(waiting) == 0, func() string {
 			return fmt.Sprintf("%v forgot that %v is committed before %v acknowledged it", coordinator, tx, waiting)
 		})
@@ -142,7 +142,7 @@ func (b *ballots) watchPreCommits() {
 	certain := b.run.Checks.Always("nobody commits while a running party is uncertain")
 	w := b.run.World
 	check := func(by sim.NodeID, tx commit.Tx) {
-		uncertain := b.find(tx, func(id sim.NodeID, p *participant) bool {
+		uncertain := b.findParties(tx, func(id sim.NodeID, p *participant) bool {
 			return p.promised && !p.prepared && !p.ended && w.Up(id) && w.Node(id) == p.incarnation
 		})
 		certain.Check(len(uncertain) == 0, func() string {

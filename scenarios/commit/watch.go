@@ -65,13 +65,13 @@ func newWatch(r *harness.Run) *watch {
 			last = s.Node
 			w.party(who).doubts = append(w.party(who).doubts, f)
 		case commit.Committed:
-			w.end(who, f.Tx, true)
+			w.recordOutcome(who, f.Tx, true)
 		case commit.Aborted:
-			w.end(who, f.Tx, false)
+			w.recordOutcome(who, f.Tx, false)
 		case commit.Agreed:
 			r.SetRole("party", last)
 		case commit.Decided:
-			w.decides(end{f.Committed, who}, f.Tx)
+			w.checkDecision(end{f.Committed, who}, f.Tx)
 			if f.Committed {
 				r.SetRole("party", last)
 			}
@@ -87,9 +87,9 @@ func (w *watch) party(name string) *party {
 	return w.parties[name]
 }
 
-// end takes in that a party has ended its part of a transaction. One that has only read has nothing to decide: it may promise again when a
+// recordOutcome takes in that a party has ended its part of a transaction. One that has only read has nothing to decide: it may promise again when a
 // Prepare comes twice, and abort that.
-func (w *watch) end(who string, tx commit.Tx, committed bool) {
+func (w *watch) recordOutcome(who string, tx commit.Tx, committed bool) {
 	p := w.party(who)
 	i := slices.IndexFunc(p.doubts, func(f commit.Promised) bool { return f.Tx == tx })
 	if i < 0 {
@@ -110,11 +110,11 @@ func (w *watch) end(who string, tx commit.Tx, committed bool) {
 	if committed {
 		p.entries += writes
 	}
-	w.decides(end{committed, who}, tx)
+	w.checkDecision(end{committed, who}, tx)
 }
 
-// decides takes in what somebody takes for the decision.
-func (w *watch) decides(e end, tx commit.Tx) {
+// checkDecision takes in what somebody takes for the decision.
+func (w *watch) checkDecision(e end, tx commit.Tx) {
 	first, known := w.ends[tx]
 	if !known {
 		w.ends[tx] = e

@@ -70,7 +70,7 @@ type proposal struct {
 // watchPaxos checks what the proof of Paxos stands on, so that a mistake shows before two members apply different entries.
 func watchPaxos(r *harness.Run) {
 	a := watchAcceptors(r)
-	a.phase1, a.phase2 = quorums(group.Draw(r, group.LimitsOf(r.Plan)))
+	a.phase1, a.phase2 = drawQuorums(group.Draw(r, group.LimitsOf(r.Plan)))
 }
 
 // watchPaxosChanges does so in a group that changes, and demands what changes must have met.
@@ -100,31 +100,31 @@ func watchAcceptors(r *harness.Run) *acceptors {
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case journal.Accepted:
-			if a.accept(s.Node, f.Proposal); f.Cmd == "" {
+			if a.recordAccept(s.Node, f.Proposal); f.Cmd == "" {
 				filled.Hold()
 			} else if f.Ballot > f.Term {
 				takenOver.Hold()
 			}
 		case replicated.Voted:
-			a.promise(s.Node, f.Term)
+			a.recordPromise(s.Node, f.Term)
 		case replicated.BecameLeader:
-			a.lead(s.Node, f.Term)
+			a.checkLeaderQuorum(s.Node, f.Term)
 		case replicated.Recovered:
-			a.restart(s.Node, f)
+			a.checkRecovery(s.Node, f)
 		case replicated.InstalledSnapshot:
-			a.install(s.Node, f)
+			a.checkSnapshot(s.Node, f)
 		case replicated.Committed:
 			a.by[s.Node].in = f.In
 		case replicated.Applied:
-			a.apply(s.Node, f.Entry)
+			a.checkChosen(s.Node, f.Entry)
 		case replicated.Regrouped:
-			a.regroup(s.Node, f.Members)
+			a.checkConfiguration(s.Node, f.Members)
 		}
 	})
 	return a
 }
 
-func (a *acceptors) at(index uint64) *slot {
+func (a *acceptors) slotAt(index uint64) *slot {
 	for uint64(len(a.slots)) <= index {
 		a.slots = append(a.slots, nil)
 	}
@@ -134,15 +134,15 @@ func (a *acceptors) at(index uint64) *slot {
 	return a.slots[index]
 }
 
-func (a *acceptors) promise(id sim.NodeID, ballot uint64) {
+func (a *acceptors) recordPromise(id sim.NodeID, ballot uint64) {
 	if who := a.by[id].disk; !slices.Contains(a.promises[ballot], who) {
 		a.promises[ballot] = append(a.promises[ballot], who)
 	}
-	a.enter(id, ballot)
+	a.checkBallot(id, ballot)
 }
 
-// enter checks that a member takes part in a ballot that it may take part in.
-func (a *acceptors) enter(id sim.NodeID, ballot uint64) {
+// checkBallot checks that a member takes part in a ballot that it may take part in.
+func (a *acceptors) checkBallot(id sim.NodeID, ballot uint64) {
 	if promised := a.by[id].promised; ballot < promised {
 		a.keeps.Violatef("%v takes part in ballot %d after promising ballot %d", id, ballot, promised)
 		return
@@ -153,20 +153,20 @@ func (a *acceptors) enter(id sim.NodeID, ballot uint64) {
 	a.by[id].promised = ballot
 }
 
-// install checks the position of a snapshot. Some member has applied its last slot before.
-func (a *acceptors) install(id sim.NodeID, f replicated.InstalledSnapshot) {
+// checkSnapshot checks the position of a snapshot. Some member has applied its last slot before.
+func (a *acceptors) checkSnapshot(id sim.NodeID, f replicated.InstalledSnapshot) {
 	a.by[id].applied = f.Index
-	chosen := a.at(f.Index).chosen
+	chosen := a.slotAt(f.Index).chosen
 	a.covers.Check(chosen != nil && chosen.Term == f.Term, func() string {
 		return fmt.Sprintf("%v has a snapshot through slot %d with term %d, but no entry of that term is chosen there", id, f.Index, f.Term)
 	})
 }
 
-// lead checks that a leader has the promises of those who decide behind what it has applied.
-func (a *acceptors) lead(id sim.NodeID, ballot uint64) {
-	asked := a.behind(a.by[id].applied)
+// checkLeaderQuorum checks that a leader has the promises of those who decide behind what it has applied.
+func (a *acceptors) checkLeaderQuorum(id sim.NodeID, ballot uint64) {
+	asked := a.councilAfter(a.by[id].applied)
 	a.asked[ballot], a.by[id].leads = asked, ballot
-	if !asked.quorum(a.promises[ballot], a.phase1) {
+	if !asked.isQuorum(a.promises[ballot], a.phase1) {
 		a.elected.Violatef("%v leads ballot %d with promises from %v, which is not a quorum of %v", id, ballot, a.promises[ballot], asked.Members)
 		return
 	}
@@ -176,29 +176,29 @@ func (a *acceptors) lead(id sim.NodeID, ballot uint64) {
 	}
 }
 
-// apply checks what a leader takes for chosen: those who decide in the slot are those whom it has asked, and they have accepted it.
-func (a *acceptors) apply(id sim.NodeID, e *replicated.Entry) {
+// checkChosen checks what a leader takes for chosen: those who decide in the slot are those whom it has asked, and they have accepted it.
+func (a *acceptors) checkChosen(id sim.NodeID, e *replicated.Entry) {
 	by := &a.by[id]
 	if ballot := by.in; by.leads == ballot {
-		decide := a.behind(e.Index - 1)
+		decide := a.councilAfter(e.Index - 1)
 		if a.asked[ballot] != decide {
 			a.elected.Violatef("%v leads ballot %d and considers slot %d chosen; its acceptors are %v, but it consulted %v", id, ballot, e.Index, decide.Members, a.asked[ballot].Members)
 			return
 		}
-		if a.at(e.Index).chosen == nil && !decide.quorum(a.have(e.Index, ballot), a.phase2) {
-			a.counted.Violatef("%v leads ballot %d and considers slot %d chosen, but only %v accepted it", id, ballot, e.Index, a.have(e.Index, ballot))
+		if a.slotAt(e.Index).chosen == nil && !decide.isQuorum(a.possibleAcceptors(e.Index, ballot), a.phase2) {
+			a.counted.Violatef("%v leads ballot %d and considers slot %d chosen, but only %v accepted it", id, ballot, e.Index, a.possibleAcceptors(e.Index, ballot))
 			return
 		}
 		a.counted.Hold()
 	}
 	by.applied = e.Index
-	a.choose(e.Index, e, by.in)
+	a.markChosen(e.Index, e, by.in)
 	a.chosen = max(a.chosen, e.Index)
 }
 
-// have is who may have accepted something in a slot and ballot: a crash may have come between the disk and the fact.
-func (a *acceptors) have(index, ballot uint64) (have []disk) {
-	for _, p := range a.at(index).proposals {
+// possibleAcceptors is who may have accepted something in a slot and ballot: a crash may have come between the disk and the fact.
+func (a *acceptors) possibleAcceptors(index, ballot uint64) (have []disk) {
+	for _, p := range a.slotAt(index).proposals {
 		if p.Ballot == ballot {
 			have = append(have, p.by...)
 		}
@@ -211,11 +211,11 @@ func (a *acceptors) have(index, ballot uint64) (have []disk) {
 	return have
 }
 
-func (a *acceptors) accept(id sim.NodeID, p journal.Proposal) {
-	a.enter(id, p.Ballot)
+func (a *acceptors) recordAccept(id sim.NodeID, p journal.Proposal) {
+	a.checkBallot(id, p.Ballot)
 	a.by[id].last = max(a.by[id].last, p.Index)
-	at := a.at(p.Index)
-	if at.chosen != nil && !a.stay(at, id, p) {
+	at := a.slotAt(p.Index)
+	if at.chosen != nil && !a.checkChosenStays(at, id, p) {
 		return
 	}
 	i := slices.IndexFunc(at.proposals, func(other proposal) bool { return other.Ballot == p.Ballot })
@@ -229,20 +229,20 @@ func (a *acceptors) accept(id sim.NodeID, p journal.Proposal) {
 		return
 	}
 	a.one.Hold()
-	if a.ends != nil && !a.end(id, p) {
+	if a.ends != nil && !a.checkNotAfterChange(id, p) {
 		return
 	}
 	if who := a.by[id].disk; !slices.Contains(same.by, who) {
 		same.by = append(same.by, who)
 	}
 	if p.Index == a.chosen+1 {
-		a.advance()
+		a.advanceChosen()
 	}
 }
 
-// end checks that a proposal does not come behind a change in its ballot: the leader cannot know yet whom to ask.
-func (a *acceptors) end(id sim.NodeID, p journal.Proposal) bool {
-	before := a.at(p.Index - 1).proposals
+// checkNotAfterChange checks that a proposal does not come behind a change in its ballot: the leader cannot know yet whom to ask.
+func (a *acceptors) checkNotAfterChange(id sim.NodeID, p journal.Proposal) bool {
+	before := a.slotAt(p.Index - 1).proposals
 	if i := slices.IndexFunc(before, func(other proposal) bool { return other.Ballot == p.Ballot }); i >= 0 && before[i].Entry.ChangesSeats() {
 		a.ends.Violatef("%v accepts an entry in slot %d and ballot %d, although the previous slot holds a reconfiguration in that ballot", id, p.Index, p.Ballot)
 		return false
@@ -251,8 +251,8 @@ func (a *acceptors) end(id sim.NodeID, p journal.Proposal) bool {
 	return true
 }
 
-// stay checks that a proposal is what was chosen in an earlier ballot.
-func (a *acceptors) stay(at *slot, id sim.NodeID, p journal.Proposal) bool {
+// checkChosenStays checks that a proposal is what was chosen in an earlier ballot.
+func (a *acceptors) checkChosenStays(at *slot, id sim.NodeID, p journal.Proposal) bool {
 	if p.Ballot > at.in && *at.chosen != *p.Entry {
 		a.stays.Violatef("%v accepts an entry of term %d in slot %d and ballot %d, where one of term %d was chosen by ballot %d",
 			id, p.Term, p.Index, p.Ballot, at.chosen.Term, at.in)
@@ -262,46 +262,46 @@ func (a *acceptors) stay(at *slot, id sim.NodeID, p journal.Proposal) bool {
 	return true
 }
 
-// advance finds out what is chosen, one slot after the other: who decides in a slot depends on all before it. A leader that did not know of a
+// advanceChosen finds out what is chosen, one slot after the other: who decides in a slot depends on all before it. A leader that did not know of a
 // change may have asked others. What it has proposed behind that does not count.
-func (a *acceptors) advance() {
+func (a *acceptors) advanceChosen() {
 	for a.chosen+1 < uint64(len(a.slots)) && a.slots[a.chosen+1] != nil {
 		next := a.slots[a.chosen+1]
-		decide := a.behind(a.chosen)
-		if a.untold(a.chosen) {
+		decide := a.councilAfter(a.chosen)
+		if a.councilUnknown(a.chosen) {
 			return
 		}
 		i := len(next.proposals) - 1
-		for i >= 0 && !(decide.quorum(next.proposals[i].by, a.phase2) && a.asked[next.proposals[i].Ballot] == decide) {
+		for i >= 0 && !(decide.isQuorum(next.proposals[i].by, a.phase2) && a.asked[next.proposals[i].Ballot] == decide) {
 			i--
 		}
 		if i < 0 {
 			return
 		}
 		p := next.proposals[i]
-		a.choose(p.Index, p.Entry, p.Ballot)
+		a.markChosen(p.Index, p.Entry, p.Ballot)
 		if a.chosen++; a.ends != nil && p.Entry.ChangesSeats() && p.Ballot > p.Term {
 			a.inherited()
 		}
 	}
 }
 
-// choose takes note that an entry is chosen, in a ballot or before it.
-func (a *acceptors) choose(index uint64, e *replicated.Entry, ballot uint64) {
-	at := a.at(index)
+// markChosen takes note that an entry is chosen, in a ballot or before it.
+func (a *acceptors) markChosen(index uint64, e *replicated.Entry, ballot uint64) {
+	at := a.slotAt(index)
 	if at.chosen != nil {
 		return
 	}
 	at.chosen, at.in = e, ballot
 	for _, p := range at.proposals {
-		if !a.stay(at, p.by[0].node, p.Proposal) {
+		if !a.checkChosenStays(at, p.by[0].node, p.Proposal) {
 			return
 		}
 	}
 }
 
-// behind is who decides in the slots behind one.
-func (a *acceptors) behind(index uint64) *council {
+// councilAfter is who decides in the slots behind one.
+func (a *acceptors) councilAfter(index uint64) *council {
 	for _, c := range slices.Backward(a.councils) {
 		if c.since <= index {
 			return c
@@ -310,8 +310,8 @@ func (a *acceptors) behind(index uint64) *council {
 	return nil
 }
 
-// quorum reports whether these are as many voters as it takes, or a majority.
-func (c *council) quorum(of []disk, size int) bool {
+// isQuorum reports whether these are as many voters as it takes, or a majority.
+func (c *council) isQuorum(of []disk, size int) bool {
 	n := 0
 	for _, d := range c.disks {
 		if slices.Contains(of, d) {
@@ -321,20 +321,20 @@ func (c *council) quorum(of []disk, size int) bool {
 	return n >= size && (size > 0 || n > len(c.disks)/2)
 }
 
-// untold reports whether nobody has told yet who decides behind a slot: it has a change, or is the first of all.
-func (a *acceptors) untold(index uint64) bool {
-	known := a.behind(index)
-	return known == nil || known.since < index && a.at(index).chosen.ChangesSeats()
+// councilUnknown reports whether nobody has told yet who decides behind a slot: it has a change, or is the first of all.
+func (a *acceptors) councilUnknown(index uint64) bool {
+	known := a.councilAfter(index)
+	return known == nil || known.since < index && a.slotAt(index).chosen.ChangesSeats()
 }
 
-// regroup checks that a member knows who decides behind what it has applied. Whoever gets to know it first is the one who tells.
-func (a *acceptors) regroup(id sim.NodeID, now replicated.Members) {
+// checkConfiguration checks that a member knows who decides behind what it has applied. Whoever gets to know it first is the one who tells.
+func (a *acceptors) checkConfiguration(id sim.NodeID, now replicated.Members) {
 	by := &a.by[id]
-	if a.untold(by.applied) {
-		a.convene(by.applied, now, a.run.World.Node(id).(*replicated.Server).Member().(replicated.Replacing))
+	if a.councilUnknown(by.applied) {
+		a.addCouncil(by.applied, now, a.run.World.Node(id).(*replicated.Server).Member().(replicated.Replacing))
 		return
 	}
-	known := a.behind(by.applied)
+	known := a.councilAfter(by.applied)
 	if !slices.Equal(known.Voters, now.Voters) || !slices.Equal(known.Learners, now.Learners) {
 		a.agree.Violatef("%v believes that the configuration after slot %d is %v, but it is %v", id, by.applied, now, known.Members)
 		return
@@ -344,7 +344,7 @@ func (a *acceptors) regroup(id sim.NodeID, now replicated.Members) {
 	}
 }
 
-func (a *acceptors) convene(since uint64, now replicated.Members, told replicated.Replacing) {
+func (a *acceptors) addCouncil(since uint64, now replicated.Members, told replicated.Replacing) {
 	next := &council{Members: now, since: since}
 	for _, id := range now.Voters {
 		next.disks = append(next.disks, disk{id, told.DiskOf(id)})
@@ -358,11 +358,11 @@ func (a *acceptors) convene(since uint64, now replicated.Members, told replicate
 	a.councils = append(a.councils, next)
 }
 
-// restart checks what an acceptor finds on its disk. No protocol owes what a damaged disk has lost.
-func (a *acceptors) restart(id sim.NodeID, f replicated.Recovered) {
+// checkRecovery checks what an acceptor finds on its disk. No protocol owes what a damaged disk has lost.
+func (a *acceptors) checkRecovery(id sim.NodeID, f replicated.Recovered) {
 	was, on := a.by[id], a.run.Disk(id).Stats()
 	a.by[id] = acceptor{disk: disk{id, uint32(on.Wiped)}, last: f.LastIndex, found: f.LastIndex}
-	a.promise(id, f.Term) // a crash may have come between the disk and the fact
+	a.recordPromise(id, f.Term) // a crash may have come between the disk and the fact
 	if a.losses.AtBoot(id) || was.promised == 0 {
 		return
 	}

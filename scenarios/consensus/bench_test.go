@@ -21,7 +21,7 @@ func BenchmarkProtocols(b *testing.B) {
 		b.Run(p.Name, func(b *testing.B) {
 			defer debug.SetGCPercent(debug.SetGCPercent(sweepGC))
 			b.ReportAllocs()
-			s := p.scenario()
+			s := p.newScenario()
 			seed, steps, virtual := uint64(0), uint64(0), time.Duration(0)
 			for b.Loop() {
 				seed++

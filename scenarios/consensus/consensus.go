@@ -46,7 +46,7 @@ var protocols = []Protocol{
 		always: vrAlways, bend: whileViewsBegin},
 	{Name: "vr-memory", doc: "Viewstamped Replication, with in-memory logs.", Members: vrMembers(true), watch: watchRecoveries,
 		traffic: watchRecoveryTraffic,
-		facts:   []string{"GotState", "BecamePreCandidate", "Regrouped"}, says: vrSays, always: vrAlways, bend: forgetful, apart: true},
+		facts:   []string{"GotState", "BecamePreCandidate", "Regrouped"}, says: vrSays, always: vrAlways, bend: withMemoryLoss, apart: true},
 	{Name: "vr-members", doc: "Viewstamped Replication, while members join, leave, and are promoted or demoted.", Members: vrChanging(false), changes: true,
 		watch: watchDisks, traffic: watchVRTraffic, facts: []string{"GotState"}, says: vrSays, always: vrAlways},
 	{Name: "vr-memory-members", doc: "Viewstamped Replication, with in-memory logs, while members join and leave.", Members: vrChanging(true), changes: true,
@@ -55,21 +55,21 @@ var protocols = []Protocol{
 	{Name: "paxos", doc: "Multi-Paxos, with snapshots and flexible quorums.", Members: paxosMembers(false), watch: watchPaxos,
 		traffic: watchPaxosTraffic(false), limited: true,
 		facts: []string{"Accepted", "Committed", "InstalledSnapshot", "Recovered", "Regrouped"}, says: paxosSays, always: paxosAlways,
-		bend: without("BecamePreCandidate")},
+		bend: withoutFact("BecamePreCandidate")},
 	{Name: "paxos-members", doc: "Multi-Paxos, while members join, leave, and are promoted or demoted.", Members: paxosMembers(true), changes: true,
 		watch: watchPaxosChanges, traffic: watchPaxosTraffic(true), limited: true,
 		facts: []string{"Accepted", "Committed", "InstalledSnapshot", "Recovered"}, says: paxosSays, always: paxosAlways,
 		bend: strikeAtChanges},
 	{Name: "zab", doc: "ZooKeeper's atomic broadcast.", Members: zabMembers, watch: watchPrimaries, traffic: watchZabTraffic,
 		says: zabSays, always: zabAlways, bend: whileEpochsBegin},
-	replicas("backups", "a primary with synchronous replication to all backups.", replica.Config{}, watchCopies),
-	replicas("chain", "chain replication.", replica.Config{Chain: true}, watchCopies),
-	replicas("asynchronous", "an asynchronously replicated primary loses acknowledged writes on failover.",
-		replica.Config{Shipping: replica.Asynchronous, Fenced: true}, watchWrites).failing(writesStay, cutAndCrash...),
-	replicas("semi-synchronous", "a semi-synchronous primary waits for one backup, but failover may promote another.",
-		replica.Config{Shipping: replica.SemiSynchronous, Fenced: true}, watchWrites).failing(writesStay, cutAndCrash...),
-	replicas("unfenced", "an unfenced primary keeps serving after failover.",
-		replica.Config{Shipping: replica.Asynchronous}, watchWrites).failing(oneWrites, onePause),
+	primaryBackup("backups", "a primary with synchronous replication to all backups.", replica.Config{}, watchCopies),
+	primaryBackup("chain", "chain replication.", replica.Config{Chain: true}, watchCopies),
+	primaryBackup("asynchronous", "an asynchronously replicated primary loses acknowledged writes on failover.",
+		replica.Config{Shipping: replica.Asynchronous, Fenced: true}, watchWrites).violating(writesStay, cutAndCrash...),
+	primaryBackup("semi-synchronous", "a semi-synchronous primary waits for one backup, but failover may promote another.",
+		replica.Config{Shipping: replica.SemiSynchronous, Fenced: true}, watchWrites).violating(writesStay, cutAndCrash...),
+	primaryBackup("unfenced", "an unfenced primary keeps serving after failover.",
+		replica.Config{Shipping: replica.Asynchronous}, watchWrites).violating(oneWrites, onePause),
 }
 
 var (
@@ -89,13 +89,13 @@ func Protocols() []Protocol {
 func Scenarios() []*harness.Scenario {
 	var list []*harness.Scenario
 	for _, p := range protocols {
-		list = append(list, p.scenario())
+		list = append(list, p.newScenario())
 	}
 	return append(append(list, duel, together), ofMasters...)
 }
 
-func (p *Protocol) scenario() *harness.Scenario {
-	p.Members.Limits = unhurried
+func (p *Protocol) newScenario() *harness.Scenario {
+	p.Members.Limits = withLongerBackoff
 	s := group.KV("consensus/"+p.Name, "A key-value store on "+p.doc, p.Members)
 	s.Facts = slices.Concat(s.Facts, p.facts)
 	words := *s.Words
@@ -126,16 +126,16 @@ func (p *Protocol) scenario() *harness.Scenario {
 	return s
 }
 
-// options are those that the members of a run get.
-func options(r *harness.Run) group.Options { return group.Draw(r, unhurried(r.Plan)) }
+// memberOptions are those that the members of a run get.
+func memberOptions(r *harness.Run) group.Options { return group.Draw(r, withLongerBackoff(r.Plan)) }
 
 // snapshotEvery draws after how many entries a member takes a snapshot; 0: never.
 func snapshotEvery(o group.Options) uint64 {
 	return cmp.Or(uint64(o.Limit), []uint64{0, 10, 100}[o.Seed%3])
 }
 
-// unhurried has clients pause longer after a refusal. While a group has no leader, a third of all that happens would be clients who ask.
-func unhurried(p nemesis.Plan) group.Limits {
+// withLongerBackoff has clients pause longer after a refusal. While a group has no leader, a third of all that happens would be clients who ask.
+func withLongerBackoff(p nemesis.Plan) group.Limits {
 	l := group.LimitsOf(p)
 	more := 50*time.Millisecond - l.Backoff
 	l.Backoff += more
@@ -143,15 +143,15 @@ func unhurried(p nemesis.Plan) group.Limits {
 	return l
 }
 
-// without has a scenario whose members never state a fact that others do.
-func without(fact string) func(s *harness.Scenario) {
+// withoutFact has a scenario whose members never state a fact that others do.
+func withoutFact(fact string) func(s *harness.Scenario) {
 	return func(s *harness.Scenario) {
 		s.Facts = slices.DeleteFunc(slices.Clone(s.Facts), func(name string) bool { return name == fact })
 	}
 }
 
-// failing is the protocol as a demonstration of what is always so, but for these faults.
-func (p Protocol) failing(always string, faults ...nemesis.FaultKind) Protocol {
+// violating is the protocol as a demonstration of what is always so, but for these faults.
+func (p Protocol) violating(always string, faults ...nemesis.FaultKind) Protocol {
 	p.anomaly, p.faults = kit.Always(always), faults
 	return p
 }

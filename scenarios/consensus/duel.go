@@ -13,14 +13,14 @@ import (
 
 // duel is that of two proposers that never pause. There are no faults: messages that cross are enough.
 var duel = func() *harness.Scenario {
-	s := decree("consensus/duel", "A demonstration: two dueling proposers livelock single-decree Paxos.",
+	s := newDecreeScenario("consensus/duel", "A demonstration: two dueling proposers livelock single-decree Paxos.",
 		2, func(sim.Env) time.Duration { return 0 })
 	s.Anomaly = `eventually "a value is decided"`
 	return s
 }()
 
-// decree is a scenario of members that decide one value. The first few of them propose.
-func decree(name, doc string, proposers int, pause func(env sim.Env) time.Duration) *harness.Scenario {
+// newDecreeScenario is a scenario of members that decide one value. The first few of them propose.
+func newDecreeScenario(name, doc string, proposers int, pause func(env sim.Env) time.Duration) *harness.Scenario {
 	space := nemesis.DefaultSpace(name)
 	space.Faults, space.Ops = nil, nemesis.Range[int]{}
 	space.Duration = nemesis.Range[time.Duration]{Min: time.Second, Max: time.Second}

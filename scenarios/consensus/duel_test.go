@@ -12,13 +12,13 @@ import (
 )
 
 func TestChanceEndsADuel(t *testing.T) {
-	decides(t, decree("test/chance", "Proposers that pause for as long as chance has it.", 2, func(env sim.Env) time.Duration {
+	decides(t, newDecreeScenario("test/chance", "Proposers that pause for as long as chance has it.", 2, func(env sim.Env) time.Duration {
 		return time.Duration(env.Rand().Int64N(int64(100 * time.Millisecond)))
 	}))
 }
 
 func TestALeaderHasNoDuel(t *testing.T) {
-	decides(t, decree("test/leader", "One proposer.", 1, func(sim.Env) time.Duration { return 0 }))
+	decides(t, newDecreeScenario("test/leader", "One proposer.", 1, func(sim.Env) time.Duration { return 0 }))
 }
 
 func decides(t *testing.T, s *harness.Scenario) {

@@ -83,9 +83,9 @@ func addMasters[V masters.Value[V]](r *harness.Run, has func(at sim.NodeID, k ma
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case masters.Kept[V]:
-			g.kept(s.Node, f)
+			g.checkStored(s.Node, f)
 		case masters.Recovered[V]:
-			g.recovered(s.Node, f.Keys)
+			g.checkRecovery(s.Node, f.Keys)
 		}
 	})
 	d := sim.NewStream(r.Plan.Seed, "masters config")
@@ -97,7 +97,7 @@ func addMasters[V masters.Value[V]](r *harness.Run, has func(at sim.NodeID, k ma
 			do(c, op)
 		}
 	})
-	g.converge(idle)
+	g.requireConvergence(idle)
 }
 
 func keysOf(p nemesis.Plan) (keys []string) {
@@ -108,7 +108,7 @@ func keysOf(p nemesis.Plan) (keys []string) {
 	return slices.Compact(keys)
 }
 
-func (g *masterGroup[V]) kept(at sim.NodeID, k masters.Kept[V]) {
+func (g *masterGroup[V]) checkStored(at sim.NodeID, k masters.Kept[V]) {
 	if id := (updateID{k.Client, k.Request}); k.Client != sim.Nobody {
 		if g.done[id] {
 			g.once.Violatef("%v executes request %d of %v twice", at, k.Request, k.Client)
@@ -117,16 +117,16 @@ func (g *masterGroup[V]) kept(at sim.NodeID, k masters.Kept[V]) {
 		g.done[id] = true
 		g.once.Hold()
 	}
-	g.record(at, k)
+	g.recordStored(at, k)
 }
 
-func (g *masterGroup[V]) record(at sim.NodeID, k masters.Kept[V]) {
+func (g *masterGroup[V]) recordStored(at sim.NodeID, k masters.Kept[V]) {
 	key := place{at, k.Key}
 	g.stated[key] = append(g.stated[key], sim.DeepHash(k.Value))
 	g.has(at, k)
 }
 
-func (g *masterGroup[V]) recovered(at sim.NodeID, keys []masters.Kept[V]) {
+func (g *masterGroup[V]) checkRecovery(at sim.NodeID, keys []masters.Kept[V]) {
 	for _, key := range g.keys {
 		k := masters.Kept[V]{Key: key}
 		if i := slices.IndexFunc(keys, func(k masters.Kept[V]) bool { return k.Key == key }); i >= 0 {
@@ -137,12 +137,12 @@ func (g *masterGroup[V]) recovered(at sim.NodeID, keys []masters.Kept[V]) {
 		} else if k.Client != sim.Nobody {
 			g.done[id] = true
 		}
-		g.record(at, k)
+		g.recordStored(at, k)
 	}
 }
 
-// converge demands that all masters come to have the same, once clients are idle.
-func (g *masterGroup[V]) converge(idle func() bool) {
+// requireConvergence demands that all masters come to have the same, once clients are idle.
+func (g *masterGroup[V]) requireConvergence(idle func() bool) {
 	differing := func() (list []string) {
 		for _, key := range g.keys {
 			first := sim.DeepHash(g.master(1).Get(key))
@@ -206,8 +206,8 @@ func (c *masterClient[V]) anyMaster() sim.NodeID {
 	return sim.NodeID(1 + c.Rand().IntN(c.group.Plan.Nodes))
 }
 
-// ask has a master do something to a key, and returns what the key has then. If it is not ok, nobody knows whether that was done.
-func (c *masterClient[V]) ask(master sim.NodeID, key string, do masters.Update[V]) (value V, ok bool) {
+// sendRequest has a master do something to a key, and returns what the key has then. If it is not ok, nobody knows whether that was done.
+func (c *masterClient[V]) sendRequest(master sim.NodeID, key string, do masters.Update[V]) (value V, ok bool) {
 	c.asked++
 	request := &masters.Request[V]{ID: c.asked, Key: key, Do: do}
 	at := place{master, key}

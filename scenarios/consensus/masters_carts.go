@@ -79,16 +79,16 @@ func buildCarts(r *harness.Run) {
 	}
 	r.State = g
 	watchReturns[masters.Cart](r)
-	addMasters(r, g.has, g.do)
+	addMasters(r, g.checkValue, g.runOp)
 }
 
-func (g *carts) has(at sim.NodeID, k masters.Kept[masters.Cart]) {
+func (g *carts) checkValue(at sim.NodeID, k masters.Kept[masters.Cart]) {
 	master := place{at, k.Key}
 	was, is := g.now[master].Items.Versions, k.Value.Items.Versions
 	g.now[master] = k.Value
 	op := g.asked[updateID{k.Client, k.Request}] // none after a merge
 	if op.Kind == "points" {
-		g.points[k.Key] += number(op)
+		g.points[k.Key] += parsePoints(op)
 	}
 	there, rival := false, false
 	for _, v := range was {
@@ -127,7 +127,7 @@ func (g *carts) has(at sim.NodeID, k masters.Kept[masters.Cart]) {
 	})
 }
 
-func (g *carts) do(c *masterClient[masters.Cart], op nemesis.Op) {
+func (g *carts) runOp(c *masterClient[masters.Cart], op nemesis.Op) {
 	var update masters.Update[masters.Cart]
 	switch op.Kind {
 	case "add":
@@ -135,11 +135,11 @@ func (g *carts) do(c *masterClient[masters.Cart], op nemesis.Op) {
 	case "remove":
 		update = masters.RemoveItem{Item: op.Arg}
 	case "points":
-		update = masters.AddPoints{N: number(op)}
+		update = masters.AddPoints{N: parsePoints(op)}
 	}
 	call := c.Op(op)
 	g.asked[updateID{c.ID(), c.asked + 1}] = op
-	if found, ok := c.ask(c.anyMaster(), op.Key, update); ok {
+	if found, ok := c.sendRequest(c.anyMaster(), op.Key, update); ok {
 		call.OK(found)
 	} else {
 		call.Info()
@@ -163,7 +163,7 @@ func judgeCarts(r *harness.Run) {
 	}
 }
 
-func number(op nemesis.Op) int64 {
+func parsePoints(op nemesis.Op) int64 {
 	n, _ := strconv.ParseInt(op.Arg, 10, 32)
 	return n
 }

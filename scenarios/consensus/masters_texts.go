@@ -81,21 +81,21 @@ type texts struct {
 
 func newTexts() texts { return texts{number: make(map[string]int)} }
 
-// write notes that a client is about to write a text, and what it has seen.
-func (t *texts) write(text string, seen *big.Int) {
+// recordWrite notes that a client is about to write a text, and what it has seen.
+func (t *texts) recordWrite(text string, seen *big.Int) {
 	t.number[text] = len(t.text)
 	t.text, t.past = append(t.text, text), append(t.past, seen)
 }
 
-// with is a set, and also a text and what came before it.
-func (t *texts) with(set *big.Int, text string) *big.Int {
+// withAncestors is a set, and also a text and what came before it.
+func (t *texts) withAncestors(set *big.Int, text string) *big.Int {
 	n := t.number[text]
 	with := new(big.Int).Or(set, t.past[n])
 	return with.SetBit(with, n, 1)
 }
 
-// list is a set in words.
-func (t *texts) list(set *big.Int) string {
+// formatSet is a set in words.
+func (t *texts) formatSet(set *big.Int) string {
 	var list []string
 	for n, text := range t.text {
 		if set.Bit(n) == 1 {
@@ -127,38 +127,38 @@ func buildRegisters(r *harness.Run) {
 		texts: newTexts(), now: make(map[place]string), had: make(map[place][]string), acked: make(map[string]bool), knows: make(map[place]*big.Int),
 		seen: r.Checks.Always(seenOrCovered),
 	}
-	addMasters(r, g.has, g.do)
+	addMasters(r, g.checkValue, g.runOp)
 }
 
-func (g *registers) has(at sim.NodeID, k masters.Kept[masters.Register]) {
+func (g *registers) checkValue(at sim.NodeID, k masters.Kept[masters.Register]) {
 	if text := k.Value.Text; text != "" {
 		master := place{at, k.Key}
 		g.now[master], g.had[master] = text, append(g.had[master], text)
-		g.look(master)
+		g.checkLostUpdate(master)
 	}
 }
 
-// do writes, and looks at what is there then. That comes before the client's next write.
-func (g *registers) do(c *masterClient[masters.Register], op nemesis.Op) {
+// runOp writes, and looks at what is there then. That comes before the client's next write.
+func (g *registers) runOp(c *masterClient[masters.Register], op nemesis.Op) {
 	master, client := place{c.anyMaster(), op.Key}, place{c.ID(), op.Key}
 	if g.knows[client] == nil {
 		g.knows[client] = new(big.Int)
 	}
-	g.write(op.Value, g.knows[client])
+	g.recordWrite(op.Value, g.knows[client])
 	call := c.Op(op)
-	found, ok := c.ask(master.node, op.Key, masters.Overwrite{Text: op.Value})
+	found, ok := c.sendRequest(master.node, op.Key, masters.Overwrite{Text: op.Value})
 	if !ok {
 		call.Info()
 		return
 	}
 	call.OK(found.Text)
 	g.acked[op.Value], g.had[master] = true, append(g.had[master], op.Value)
-	g.look(master)
-	g.knows[client] = g.with(g.with(g.knows[client], op.Value), found.Text)
+	g.checkLostUpdate(master)
+	g.knows[client] = g.withAncestors(g.withAncestors(g.knows[client], op.Value), found.Text)
 }
 
-// look finds what a master has dropped for something that came before it.
-func (g *registers) look(master place) {
+// checkLostUpdate finds what a master has dropped for something that came before it.
+func (g *registers) checkLostUpdate(master place) {
 	now := g.now[master]
 	for _, lost := range g.had[master] {
 		if g.acked[lost] && g.past[g.number[lost]].Bit(g.number[now]) == 1 {
@@ -196,10 +196,10 @@ func buildSiblings(r *harness.Run) {
 		}
 	}
 	watchReturns[masters.Siblings](r)
-	addMasters(r, g.has, g.do)
+	addMasters(r, g.checkValue, g.runOp)
 }
 
-func (g *siblings) has(at sim.NodeID, k masters.Kept[masters.Siblings]) {
+func (g *siblings) checkValue(at sim.NodeID, k masters.Kept[masters.Siblings]) {
 	master, now := place{at, k.Key}, new(big.Int)
 	replaced := g.replaced[master]
 	for _, v := range k.Value.Versions {
@@ -213,13 +213,13 @@ func (g *siblings) has(at sim.NodeID, k masters.Kept[masters.Siblings]) {
 		replaced.Or(replaced, g.past[n])
 	}
 	if again := new(big.Int).And(now, replaced); again.Sign() > 0 {
-		g.gone.Violatef("%v keeps %s in %s, although it has stored a value that supersedes it", at, g.list(again), k.Key)
+		g.gone.Violatef("%v keeps %s in %s, although it has stored a value that supersedes it", at, g.formatSet(again), k.Key)
 		return
 	}
 	g.gone.HoldFor(len(k.Value.Versions))
 	all := new(big.Int).Or(now, replaced)
 	if lost := new(big.Int).AndNot(g.had[master], all); lost.Sign() > 0 {
-		g.stays.Violatef("%v had %s in %s, but now has only %s", at, g.list(lost), k.Key, g.list(now))
+		g.stays.Violatef("%v had %s in %s, but now has only %s", at, g.formatSet(lost), k.Key, g.formatSet(now))
 		return
 	}
 	if g.had[master].Sign() > 0 {
@@ -234,13 +234,13 @@ func (g *siblings) has(at sim.NodeID, k masters.Kept[masters.Siblings]) {
 	}
 }
 
-// do reads, merges what it finds, and writes what comes of that to any master. A few operations write without a look.
-func (g *siblings) do(c *masterClient[masters.Siblings], op nemesis.Op) {
+// runOp reads, merges what it finds, and writes what comes of that to any master. A few operations write without a look.
+func (g *siblings) runOp(c *masterClient[masters.Siblings], op nemesis.Op) {
 	call := c.Op(op)
 	var found masters.Siblings
 	if op.Kind != "write" {
 		var ok bool
-		if found, ok = c.ask(c.anyMaster(), op.Key, nil); !ok {
+		if found, ok = c.sendRequest(c.anyMaster(), op.Key, nil); !ok {
 			call.Fail()
 			return
 		}
@@ -251,14 +251,14 @@ func (g *siblings) do(c *masterClient[masters.Siblings], op nemesis.Op) {
 	}
 	seen := new(big.Int)
 	for _, v := range found.Versions {
-		seen = g.with(seen, v.Text)
+		seen = g.withAncestors(seen, v.Text)
 	}
-	g.write(op.Value, seen)
+	g.recordWrite(op.Value, seen)
 	master := place{c.anyMaster(), op.Key}
 	if op.Kind == "write" && g.had[master].Sign() > 0 {
 		g.blind()
 	}
-	left, ok := c.ask(master.node, op.Key, masters.Write{Context: found.Context, Text: op.Value})
+	left, ok := c.sendRequest(master.node, op.Key, masters.Write{Context: found.Context, Text: op.Value})
 	if !ok {
 		call.Info()
 		return

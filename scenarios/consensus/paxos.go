@@ -23,15 +23,15 @@ func paxosMembers(changes bool) group.Protocol {
 			fewest, draws := min(3, len(o.Peers)), sim.NewStream(o.Seed, "paxos founders")
 			c.Founders = fewest + int(draws.Below(uint64(len(o.Peers)-fewest+1)))
 		} else {
-			c.Phase1, c.Phase2 = quorums(o)
+			c.Phase1, c.Phase2 = drawQuorums(o)
 		}
 		return replicated.NewServer(replicated.NewKV(), func(s *replicated.Server) replicated.Log { return paxos.NewLog(c, s) })
 	}}
 }
 
-// quorums draws the sizes of quorums, as small as they can be: any two of different phases have one member in common. Neither is larger
+// drawQuorums draws the sizes of quorums, as small as they can be: any two of different phases have one member in common. Neither is larger
 // than what the plan leaves.
-func quorums(o group.Options) (phase1, phase2 int) {
+func drawQuorums(o group.Options) (phase1, phase2 int) {
 	n, draws := len(o.Peers), sim.NewStream(o.Seed, "paxos quorums")
 	most := max(o.Spared, n/2+1)
 	phase1 = n + 1 - most + int(draws.Below(uint64(2*most-n)))
@@ -41,9 +41,9 @@ func quorums(o group.Options) (phase1, phase2 int) {
 // watchPaxosTraffic returns the checks of messages and snapshots. A group that changes decides by majorities.
 func watchPaxosTraffic(changes bool) func(r *harness.Run) {
 	return func(r *harness.Run) {
-		o, rules := options(r), logcheck.QuorumRules{Classify: classifyPaxos}
+		o, rules := memberOptions(r), logcheck.QuorumRules{Classify: classifyPaxos}
 		if !changes {
-			rules.Election, rules.Replication = quorums(o)
+			rules.Election, rules.Replication = drawQuorums(o)
 		}
 		logcheck.WatchQuorums(r, r.World.Node, rules)
 		logcheck.WatchSnapshots[replicated.Committed](r, r.World.Node)
@@ -68,8 +68,8 @@ func classifyPaxos(msg sim.Message, _ sim.NodeID) logcheck.Reply {
 
 // strikeAtChanges has faults strike who has just got to know of a change.
 func strikeAtChanges(s *harness.Scenario) {
-	without("BecamePreCandidate")(s)
-	without("Regrouped")(s)
+	withoutFact("BecamePreCandidate")(s)
+	withoutFact("Regrouped")(s)
 	s.Space.Facts = append(slices.Clone(s.Space.Facts), "Regrouped", "Regrouped")
 	s.Space.Faults = append(s.Space.Faults, nemesis.FaultKind{Kind: "replace_disk", Count: nemesis.Range[int]{Min: 5, Max: 15}}) // few strike: many would hit a leader
 }

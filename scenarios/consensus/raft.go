@@ -20,6 +20,6 @@ var raftMembers = group.Protocol{Most: raft.MaxMembers, Node: func(o group.Optio
 
 func watchRaftTraffic(r *harness.Run) {
 	logcheck.WatchQuorums(r, r.World.Node, logcheck.QuorumRules{Classify: logcheck.ClassifyRaft})
-	logcheck.WatchBatches(r, options(r).MaxBatch, logcheck.RaftEntries)
+	logcheck.WatchBatches(r, memberOptions(r).MaxBatch, logcheck.RaftEntries)
 	logcheck.WatchSnapshots[raft.SnapshotTaken](r, r.World.Node)
 }

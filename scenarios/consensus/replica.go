@@ -13,8 +13,8 @@ import (
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
-// replicas are a primary and its backups, and their master.
-func replicas(name, doc string, shipping replica.Config, watch func(r *harness.Run)) Protocol {
+// primaryBackup are a primary and its backups, and their master.
+func primaryBackup(name, doc string, shipping replica.Config, watch func(r *harness.Run)) Protocol {
 	config := func(o group.Options) replica.Config {
 		c := shipping
 		c.Peers, c.Master, c.Silence, c.MaxBatch = o.Peers, o.Beside, o.ElectionTimeout, o.MaxBatch
@@ -114,7 +114,7 @@ func watchCopiedEntries(r *harness.Run) {
 }
 
 func watchShipments(r *harness.Run) {
-	logcheck.WatchBatches(r, options(r).MaxBatch, func(msg sim.Message) int {
+	logcheck.WatchBatches(r, memberOptions(r).MaxBatch, func(msg sim.Message) int {
 		if m, ok := msg.(*replica.Ship); ok {
 			return len(m.Entries)
 		}

@@ -32,8 +32,8 @@ var together = func() *harness.Scenario {
 	return s
 }()
 
-// alike are the protocols whose members live through the same faults, and lose nothing.
-func alike() (list []Protocol) {
+// comparableProtocols are the protocols whose members live through the same faults, and lose nothing.
+func comparableProtocols() (list []Protocol) {
 	for _, p := range protocols {
 		if p.anomaly == "" && !p.apart && !p.changes {
 			list = append(list, p)
@@ -45,7 +45,7 @@ func alike() (list []Protocol) {
 func buildTogether(r *harness.Run) {
 	limits := group.LimitsOf(r.Plan)
 	o := group.Draw(r, limits)
-	all := alike()
+	all := comparableProtocols()
 	groups := make([]*group.Group, len(all))
 	for i, p := range all {
 		groups[i] = group.Inside(r, p.Members)

@@ -203,12 +203,12 @@ func init() {
 			c.Duration("down", &f.Down)
 		},
 		Draw:    func(f *Forget, d *nemesis.Drawing, k nemesis.FaultKind) { f.Target, f.Down = d.Target(), d.Span(k.By) },
-		Strike:  Forget.strike,
+		Strike:  Forget.inject,
 		Crashes: func(Forget) bool { return true },
 	})
 }
 
-func (f Forget) strike(on *nemesis.Scene, node sim.NodeID, until time.Duration) (heal func()) {
+func (f Forget) inject(on *nemesis.Scene, node sim.NodeID, until time.Duration) (heal func()) {
 	lost, spare := 1, 0
 	for id := sim.NodeID(1); int(id) <= on.World.Nodes(); id++ {
 		server, ok := on.World.Node(id).(*replicated.Server)
@@ -236,9 +236,9 @@ type recovering interface {
 	Spare() int
 }
 
-// forgetful has replicas crash that keep their logs in memory, at most as many at once as the group can do without. Most of it aims at
+// withMemoryLoss has replicas crash that keep their logs in memory, at most as many at once as the group can do without. Most of it aims at
 // what recoveries have to get right: promises that a crash may erase, and answers to an earlier recovery.
-func forgetful(s *harness.Scenario) {
+func withMemoryLoss(s *harness.Scenario) {
 	s.Space = s.Space.Without("crash", "restart", "rolling_restart", "lose_unsynced", "torn_write", "sync_error", "journal_error", "disk_full")
 	s.Space.Budget = nemesis.Budget{}                  // who is out for ever counts, too
 	s.Space.Nodes = nemesis.Range[int]{Min: 5, Max: 5} // so that a replica can recover while the primary does

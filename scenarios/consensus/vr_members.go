@@ -27,7 +27,7 @@ func vrChanging(inMemory bool) group.Protocol {
 
 // forgetfulChanges is forgetful. A node that gets another disk has lost its state for good there, and so there would be two.
 func forgetfulChanges(s *harness.Scenario) {
-	forgetful(s)
+	withMemoryLoss(s)
 	s.Space = s.Space.Without("replace_disk")
 }
 
@@ -83,13 +83,13 @@ func watchEpochs(r *harness.Run) {
 	old := r.Checks.Sometimes("an old replica gave its state to a new one, after the end of its epoch")
 	r.Liveness("nobody goes on to vote in an epoch that is over", harness.Progress{
 		Budget:  group.LimitsOf(r.Plan).Budget,
-		Await:   func() (uint64, bool) { return 0, len(e.late()) == 0 },
-		Waiting: func() string { return fmt.Sprintf("%v do, in epochs before %d", e.late(), len(e.begins)) },
+		Await:   func() (uint64, bool) { return 0, len(e.laggingVoters()) == 0 },
+		Waiting: func() string { return fmt.Sprintf("%v do, in epochs before %d", e.laggingVoters(), len(e.begins)) },
 	})
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case replicated.Appended:
-			e.append(s.Node, f.Entry)
+			e.checkAppend(s.Node, f.Entry)
 		case replicated.Truncated, replicated.Recovered:
 			e.ended[s.Node] = 0
 		case replicated.Applied:
@@ -97,9 +97,9 @@ func watchEpochs(r *harness.Run) {
 				e.begins[vr.EpochOf(f.Term)+1] = f.Index
 			}
 		case replicated.Regrouped:
-			e.regroup(s.Node, f)
+			e.checkConfiguration(s.Node, f)
 		case replicated.BecameFollower:
-			e.enter(s.Node, vr.EpochOf(f.Term))
+			e.checkEpochStart(s.Node, vr.EpochOf(f.Term))
 		case replicated.BecameLeader:
 			if now := reseatedAt(e.run, s.Node).Members(); len(now.Outgoing) > 0 {
 				met.Hold()
@@ -117,7 +117,7 @@ func watchEpochs(r *harness.Run) {
 	})
 }
 
-func (e *epochs) append(id sim.NodeID, entry *replicated.Entry) {
+func (e *epochs) checkAppend(id sim.NodeID, entry *replicated.Entry) {
 	epoch := vr.EpochOf(entry.Term)
 	if e.ended[id] == epoch+1 {
 		e.last.Violatef("%v has entry %d of epoch %d after that epoch's last entry", id, entry.Index, epoch)
@@ -132,7 +132,7 @@ func (e *epochs) append(id sim.NodeID, entry *replicated.Entry) {
 	}
 }
 
-func (e *epochs) regroup(id sim.NodeID, f replicated.Regrouped) {
+func (e *epochs) checkConfiguration(id sim.NodeID, f replicated.Regrouped) {
 	epoch, group := vr.EpochOf(reseatedAt(e.run, id).Term()), f.Members.String()
 	if e.groups[epoch] == "" {
 		e.groups[epoch] = group
@@ -146,15 +146,15 @@ func (e *epochs) regroup(id sim.NodeID, f replicated.Regrouped) {
 	}
 }
 
-// late lists the replicas that take themselves for voters of an epoch that is over.
-func (e *epochs) late() []sim.NodeID {
+// laggingVoters lists the replicas that take themselves for voters of an epoch that is over.
+func (e *epochs) laggingVoters() []sim.NodeID {
 	return slices.DeleteFunc(e.run.Servers(), func(id sim.NodeID) bool {
 		m := reseatedAt(e.run, id)
 		return vr.EpochOf(m.Term()) == uint64(len(e.begins)) || !slices.Contains(m.Members().Voters, id) || !isItself(e.run, id)
 	})
 }
 
-func (e *epochs) enter(id sim.NodeID, epoch uint64) {
+func (e *epochs) checkEpochStart(id sim.NodeID, epoch uint64) {
 	if epoch == 0 {
 		return // nothing comes before the founders
 	}

@@ -24,7 +24,7 @@ func init() {
 		Draw:   func(f *Blind, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Target = d.Target() },
 		Strike: func(f Blind, on *nemesis.Scene, node sim.NodeID, _ time.Duration) (heal func()) {
 			on.Struck(f)
-			return on.Healing(f, on.Net.Install(withoutNews{node, everybody(on.World)}))
+			return on.Healing(f, on.Net.Install(withoutNews{node, allNodes(on.World)}))
 		},
 		StrikesDown: true,
 		Late:        true,
@@ -32,7 +32,7 @@ func init() {
 	})
 }
 
-func everybody(w *sim.World) (ids []sim.NodeID) {
+func allNodes(w *sim.World) (ids []sim.NodeID) {
 	for i := range w.Nodes() {
 		ids = append(ids, sim.NodeID(i+1))
 	}

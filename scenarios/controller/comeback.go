@@ -26,15 +26,15 @@ func init() {
 		Draw: func(f *Comeback, _ *nemesis.Drawing, _ nemesis.FaultKind) {
 			f.Role = "next quitter" // what it runs is about to go
 		},
-		Strike: Comeback.strike,
+		Strike: Comeback.inject,
 		Late:   true,
 		Story:  nemesis.TellCut,
 	})
 }
 
-func (f Comeback) strike(on *nemesis.Scene, machine sim.NodeID, until time.Duration) (heal func()) {
+func (f Comeback) inject(on *nemesis.Scene, machine sim.NodeID, until time.Duration) (heal func()) {
 	var servers []sim.NodeID
-	for _, id := range everybody(on.World) {
+	for _, id := range allNodes(on.World) {
 		if _, ok := on.World.Node(id).(*controller.Server); ok {
 			servers = append(servers, id)
 		}
@@ -45,7 +45,7 @@ func (f Comeback) strike(on *nemesis.Scene, machine sim.NodeID, until time.Durat
 	}
 	on.Struck(f)
 	last := len(servers) - 1
-	news := on.Net.Install(withoutNews{servers[last], everybody(on.World)})
+	news := on.Net.Install(withoutNews{servers[last], allNodes(on.World)})
 	reached := func() {}
 	now := time.Duration(on.World.Now())
 	on.World.At(clock.Time(now+(until-now)/3), func() {

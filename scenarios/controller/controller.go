@@ -18,7 +18,7 @@ import (
 // Scenarios are those of the controllers.
 func Scenarios() []*harness.Scenario { return []*harness.Scenario{services, byName, byForce, onEvents} }
 
-var services = scenario("controller/services",
+var services = newScenario("controller/services",
 	"Controllers with stale caches deploy, scale, update, roll back and delete stateful and stateless services.",
 	controller.Standard, true)
 
@@ -48,21 +48,21 @@ var pets = map[string]bool{"db": true, "mail": true}
 
 // Scenario judges controllers, which may be anybody's, under all faults. Each life of a manager gets new ones.
 func Scenario(name, doc string, controllers func() []controller.Controller) *harness.Scenario {
-	return scenario(name, doc, controllers, false)
+	return newScenario(name, doc, controllers, false)
 }
 
-// scenario also checks the rules of the standard controllers if standard is set. Other controllers may have other rules.
-func scenario(name, doc string, controllers func() []controller.Controller, standard bool) *harness.Scenario {
+// newScenario also checks the rules of the standard controllers if standard is set. Other controllers may have other rules.
+func newScenario(name, doc string, controllers func() []controller.Controller, standard bool) *harness.Scenario {
 	return &harness.Scenario{
-		Name: name, Doc: doc, Space: space(name), Tail: 12 * time.Second, Words: words,
+		Name: name, Doc: doc, Space: newSpace(name), Tail: 12 * time.Second, Words: words,
 		Facts:  []string{"Started", "Ended", "Refused", "Listed"},
-		Fits:   fits,
-		Build:  func(r *harness.Run) { build(r, controllers, standard) },
+		Fits:   validatePlan,
+		Build:  func(r *harness.Run) { buildCluster(r, controllers, standard) },
 		Floors: []harness.Floor{{Count: "ok", Least: 20}, {Count: "virtual ms", Least: 30_000}},
 	}
 }
 
-func fits(p nemesis.Plan) error {
+func validatePlan(p nemesis.Plan) error {
 	if p.Nodes < fewest {
 		return fmt.Errorf("nodes: an API server, %d managers and a machine need %d nodes, not %d", managers, fewest, p.Nodes)
 	}
@@ -82,7 +82,7 @@ func fits(p nemesis.Plan) error {
 	})
 }
 
-func space(name string) nemesis.Space {
+func newSpace(name string) nemesis.Space {
 	s := nemesis.DefaultSpace(name)
 	s.Nodes = nemesis.Range[int]{Min: 7, Max: 9}
 	s.Clients = nemesis.Range[int]{Min: 2, Max: 3}
@@ -108,9 +108,9 @@ func space(name string) nemesis.Space {
 	return s
 }
 
-// build adds the cluster, its users, and the store, which does not fail.
-func build(r *harness.Run, controllers func() []controller.Controller, standard bool) {
-	if err := fits(r.Plan); err != nil {
+// buildCluster adds the cluster, its users, and the store, which does not fail.
+func buildCluster(r *harness.Run, controllers func() []controller.Controller, standard bool) {
+	if err := validatePlan(r.Plan); err != nil {
 		panic(err.Error()) // so that no plan shrinks to one that could not be run by hand
 	}
 	c := clusterOf(r)
@@ -122,27 +122,27 @@ func build(r *harness.Run, controllers func() []controller.Controller, standard 
 		case place < 0:
 			return controller.NewServer(c.store, keep)
 		case place < managers:
-			return controller.NewManager(controller.Config{Servers: c.servers, Controllers: w.observe(id, controllers()), Lease: lease})
+			return controller.NewManager(controller.Config{Servers: c.servers, Controllers: w.wrapControllers(id, controllers()), Lease: lease})
 		}
 		return controller.NewAgent(c.servers)
 	})
-	idle := r.SpawnClients(func(p *sim.Proc, _ int, ops []nemesis.Op) { w.use(p, ops) })
+	idle := r.SpawnClients(func(p *sim.Proc, _ int, ops []nemesis.Op) { w.runUser(p, ops) })
 	r.AddBystander(func(sim.NodeID) sim.Node { return controller.NewStore(keep) })
 	monitor.Sends(r, w.ledger.onSend)
-	w.await(idle)
+	w.requireConvergence(idle)
 }
 
 // patience is how long a user tries to make a change.
 const patience = 5 * time.Second
 
-// use is a user at work.
-func (w *watch) use(p *sim.Proc, ops []nemesis.Op) {
+// runUser is a user at work.
+func (w *watch) runUser(p *sim.Proc, ops []nemesis.Op) {
 	client := controller.NewClient(p, w.cluster.servers)
 	for _, op := range w.run.Due(p, ops) {
 		operation := p.Op(change{op})
-		request := w.users.begin(p.ID(), change{op})
+		request := w.users.beginRequest(p.ID(), change{op})
 		err := client.Change(op.Key, p.Elapsed()+patience, change{op}.apply)
-		w.users.end(request, err)
+		w.users.checkResponse(request, err)
 		if err != nil {
 			operation.Info()
 		} else {

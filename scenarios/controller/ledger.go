@@ -53,8 +53,8 @@ func (l *ledger) objectAt(key controller.Key, version controller.Version) *contr
 	return changes[i-1].Object
 }
 
-// record appends a change, and checks that the store has made it.
-func (l *ledger) record(c controller.Change, stored *controller.Objects) {
+// recordChange appends a change, and checks that the store has made it.
+func (l *ledger) recordChange(c controller.Change, stored *controller.Objects) {
 	key, size := c.Object.Key, l.sizes[len(l.sizes)-1]
 	if l.current(key) == nil {
 		size++

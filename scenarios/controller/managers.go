@@ -16,8 +16,8 @@ var kinds = []controller.Kind{
 	controller.InstanceKind, controller.LeaseKind, controller.MachineKind, controller.ServiceKind, controller.VolumeKind,
 }
 
-// observe wraps the controllers of one incarnation of a manager, to check the views that they get and the steps that they take.
-func (w *watch) observe(manager sim.NodeID, controllers []controller.Controller) []controller.Controller {
+// wrapControllers wraps the controllers of one incarnation of a manager, to check the views that they get and the steps that they take.
+func (w *watch) wrapControllers(manager sim.NodeID, controllers []controller.Controller) []controller.Controller {
 	if controllers == nil {
 		controllers = controller.Standard() // as in controller.Config
 	}

@@ -14,7 +14,7 @@ import (
 var (
 	byName = withStatefulServices(Scenario("controller/by-name",
 		"A demonstration: a controller with a stale cache sees a deleted service and destroys the data of its successor of the same name.",
-		before(deleteByName)), kit.Always(dataStays),
+		standardAfter(deleteByName)), kit.Always(dataStays),
 		nemesis.FaultKind{Kind: "takeover", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
 	byForce = withStatefulServices(Scenario("controller/by-force",
@@ -26,7 +26,7 @@ var (
 
 	onEvents = withStatefulServices(Scenario("controller/on-events",
 		"A demonstration: an edge-triggered controller crashes after a deletion event and leaks the instance's volume.",
-		remembering), kit.Eventually(comes),
+		edgeTriggered), kit.Eventually(comes),
 		nemesis.FaultKind{Kind: "crash", Count: nemesis.Range[int]{Min: 10, Max: 20}})
 )
 
@@ -36,8 +36,8 @@ func withStatefulServices(s *harness.Scenario, anomaly string, faults ...nemesis
 	return kit.Minimal(s, anomaly, faults...)
 }
 
-// before is the standard controllers behind another one.
-func before(first controller.Controller) func() []controller.Controller {
+// standardAfter is the standard controllers behind another one.
+func standardAfter(first controller.Controller) func() []controller.Controller {
 	return func() []controller.Controller {
 		return append([]controller.Controller{first}, controller.Standard()...)
 	}
@@ -67,8 +67,8 @@ func giveUp(now *controller.Sight) *controller.Step {
 	return nil
 }
 
-// remembering are controllers that delete the data of those pets that they have seen, once they see them no longer.
-func remembering() []controller.Controller {
+// edgeTriggered are controllers that delete the data of those pets that they have seen, once they see them no longer.
+func edgeTriggered() []controller.Controller {
 	seen := make(map[string]bool)
 	services := func(now *controller.Sight) *controller.Step {
 		for _, o := range now.All(controller.InstanceKind) {

@@ -12,16 +12,16 @@ import (
 // calmAfter is how long after the last fault nobody takes a machine for silent any more, or has a view that is old.
 const calmAfter = 7 * time.Second
 
-// await demands that what is desired comes about once faults are over, and stays.
-func (w *watch) await(idle func() bool) {
+// requireConvergence demands that what is desired comes about once faults are over, and stays.
+func (w *watch) requireConvergence(idle func() bool) {
 	r := w.run
 	if r.Scenario.Anomaly != "" && r.Scenario.Anomaly != kit.Eventually(comes) {
 		return
 	}
 	r.Liveness(comes, harness.Progress{
 		Budget:  30 * time.Second,
-		Await:   func() (progress uint64, done bool) { return 0, idle() && w.missing() == "" },
-		Waiting: func() string { return w.missing() },
+		Await:   func() (progress uint64, done bool) { return 0, idle() && w.describeDivergence() == "" },
+		Waiting: func() string { return w.describeDivergence() },
 		Nothing: r.Unanswered,
 	})
 	for at := r.QuietFrom().Add(calmAfter); at < r.Scenario.End(r.Plan); at = at.Add(time.Second) {
@@ -29,13 +29,13 @@ func (w *watch) await(idle func() bool) {
 			if w.settled { // a second has passed without a change
 				w.calm.HoldFor(len(w.store().Objects().All(controller.ServiceKind)))
 			}
-			w.settled = w.settled || idle() && w.missing() == ""
+			w.settled = w.settled || idle() && w.describeDivergence() == ""
 		})
 	}
 }
 
-// missing says what is not as desired; empty if all is.
-func (w *watch) missing() string {
+// describeDivergence says what is not as desired; empty if all is.
+func (w *watch) describeDivergence() string {
 	objects, processes := w.store().Objects(), 0
 	for _, machine := range w.cluster.machines {
 		if w.run.World.Up(machine) {
@@ -45,7 +45,7 @@ func (w *watch) missing() string {
 	instances, volumes := 0, 0
 	for _, o := range objects.All(controller.ServiceKind) {
 		own, data := objects.Owned(controller.InstanceKind, o), objects.Owned(controller.VolumeKind, o)
-		if why := w.lacks(o, own, data); why != "" {
+		if why := w.describeService(o, own, data); why != "" {
 			return fmt.Sprintf("service %s %s", o.Name, why)
 		}
 		instances, volumes = instances+len(own), volumes+len(data)
@@ -61,8 +61,8 @@ func (w *watch) missing() string {
 	return ""
 }
 
-// lacks says what a service is not; empty if it is as desired. One whose program is broken runs an earlier one, or has failed.
-func (w *watch) lacks(o *controller.Object, instances, volumes []*controller.Object) string {
+// describeService says what a service is not; empty if it is as desired. One whose program is broken runs an earlier one, or has failed.
+func (w *watch) describeService(o *controller.Object, instances, volumes []*controller.Object) string {
 	service := o.Body.(controller.Service)
 	wanted, phase := service.Program, controller.Running
 	if service.Program.Broken && service.Replicas > 0 {
@@ -88,18 +88,18 @@ func (w *watch) lacks(o *controller.Object, instances, volumes []*controller.Obj
 	}
 	for _, o := range instances {
 		i := o.Body.(controller.Instance)
-		if o.Deleting || i.Program != wanted || i.State != controller.Ready || !w.runs(i.Machine, o.Name) {
+		if o.Deleting || i.Program != wanted || i.State != controller.Ready || !w.runsInstance(i.Machine, o.Name) {
 			return fmt.Sprintf("should run %s, but has %v", wanted.Name, o)
 		}
 	}
 	return ""
 }
 
-// runs reports whether the machine of this name has the instance ready.
-func (w *watch) runs(name, instance string) bool {
+// runsInstance reports whether the machine of this name has the instance ready.
+func (w *watch) runsInstance(name, instance string) bool {
 	for _, machine := range w.cluster.machines {
 		if machine.String() == name {
-			state, runs := w.state(machine, instance)
+			state, runs := w.instanceState(machine, instance)
 			return runs && state == controller.Ready
 		}
 	}

@@ -24,24 +24,24 @@ func init() {
 		Draw: func(f *Takeover, d *nemesis.Drawing, _ nemesis.FaultKind) {
 			f.Role = [...]string{"next heir", "next heir", "next successor", "next deputy"}[d.Below(4)] // whose view is about to be old
 		},
-		Strike: Takeover.strike,
+		Strike: Takeover.inject,
 		Late:   true,
 		Story:  nemesis.TellCut,
 	})
 }
 
-func (f Takeover) strike(on *nemesis.Scene, heir sim.NodeID, until time.Duration) (heal func()) {
-	if !manages(on.World, heir) {
+func (f Takeover) inject(on *nemesis.Scene, heir sim.NodeID, until time.Duration) (heal func()) {
+	if !isManager(on.World, heir) {
 		on.Moot(f, heir, "is no manager")
 		return nil
 	}
 	on.Struck(f)
-	news := on.Net.Install(withoutNews{heir, everybody(on.World)})
+	news := on.Net.Install(withoutNews{heir, allNodes(on.World)})
 	now := time.Duration(on.World.Now())
 	var crashed []sim.NodeID
 	on.World.At(clock.Time(now+(until-now)/2), func() {
-		for _, id := range everybody(on.World) {
-			if id != heir && manages(on.World, id) && on.World.Crash(id) {
+		for _, id := range allNodes(on.World) {
+			if id != heir && isManager(on.World, id) && on.World.Crash(id) {
 				crashed = append(crashed, id)
 			}
 		}
@@ -54,7 +54,7 @@ func (f Takeover) strike(on *nemesis.Scene, heir sim.NodeID, until time.Duration
 	})
 }
 
-func manages(w *sim.World, id sim.NodeID) bool {
+func isManager(w *sim.World, id sim.NodeID) bool {
 	_, ok := w.Node(id).(*controller.Manager)
 	return ok
 }

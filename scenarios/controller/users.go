@@ -36,14 +36,14 @@ func newUsers(r *harness.Run) *users {
 	return &users{run: r, exists: make(map[string]bool), told: told}
 }
 
-func (u *users) begin(user sim.NodeID, c change) *request {
+func (u *users) beginRequest(user sim.NodeID, c change) *request {
 	r := &request{change: c, user: user, applied: c.Kind == "destroy" && !u.exists[c.Key]}
 	u.requests = append(u.requests, r)
 	return r
 }
 
-// end checks the answer to a request. Plans have only valid changes, so the only legitimate error is a timeout.
-func (u *users) end(r *request, err error) {
+// checkResponse checks the answer to a request. Plans have only valid changes, so the only legitimate error is a timeout.
+func (u *users) checkResponse(r *request, err error) {
 	switch {
 	case err == nil:
 		r.acknowledged = true

@@ -100,7 +100,7 @@ func watchServices(r *harness.Run, c cluster, standard bool) *watch {
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case controller.Written:
-			w.written(f)
+			w.checkWrite(f)
 		case controller.Creating:
 			w.makers[f.Instance] = life{s.Node, s.Incarnation}
 		case controller.Reporting:
@@ -110,9 +110,9 @@ func watchServices(r *harness.Run, c cluster, standard bool) *watch {
 		case controller.Placing:
 			w.standBy("deputy")
 		case controller.Stopping:
-			w.quits(f.Instance)
+			w.recordStop(f.Instance)
 		case controller.Started:
-			w.started(s.Node, f)
+			w.checkStart(s.Node, f)
 		case controller.Refused:
 			refused.Hold()
 		case controller.Listed:
@@ -135,18 +135,18 @@ func (w *watch) store() *controller.Store {
 	return w.run.World.Node(w.cluster.store).(*controller.Store)
 }
 
-// state tells how far a machine is with an instance. It is false if the machine does not run it.
-func (w *watch) state(machine sim.NodeID, instance string) (controller.State, bool) {
+// instanceState tells how far a machine is with an instance. It is false if the machine does not run it.
+func (w *watch) instanceState(machine sim.NodeID, instance string) (controller.State, bool) {
 	if !w.run.World.Up(machine) {
 		return controller.Waiting, false
 	}
 	return w.run.World.Node(machine).(*controller.Agent).State(instance)
 }
 
-// started takes in that a machine runs an instance.
-func (w *watch) started(on sim.NodeID, f controller.Started) {
+// checkStart takes in that a machine runs an instance.
+func (w *watch) checkStart(on sim.NodeID, f controller.Started) {
 	for _, machine := range w.cluster.machines {
-		if _, runs := w.state(machine, f.Instance); runs && machine != on {
+		if _, runs := w.instanceState(machine, f.Instance); runs && machine != on {
 			w.two.Violatef("%v starts %s, which is already running on %v", on, f.Instance, machine)
 		}
 	}
@@ -161,8 +161,8 @@ func (w *watch) started(on sim.NodeID, f controller.Started) {
 	w.run.SetRole("home", on)
 }
 
-// quits takes in that an instance has to end.
-func (w *watch) quits(instance string) {
+// recordStop takes in that an instance has to end.
+func (w *watch) recordStop(instance string) {
 	o := w.store().Objects().Get(controller.InstanceKind, instance)
 	if o == nil || !o.Body.(controller.Instance).Pet {
 		return
@@ -175,18 +175,18 @@ func (w *watch) quits(instance string) {
 	w.standBy("successor")
 }
 
-// written takes in a change in the store.
-func (w *watch) written(f controller.Written) {
+// checkWrite takes in a change in the store.
+func (w *watch) checkWrite(f controller.Written) {
 	o := f.Object
 	user := int(f.By) > w.run.Plan.Nodes
 	before := w.ledger.current(o.Key)
-	w.ledger.record(f.Change, w.store().Objects())
+	w.ledger.recordChange(f.Change, w.store().Objects())
 	if w.settled && o.Kind != controller.MachineKind && o.Kind != controller.LeaseKind && !user {
 		w.calm.Violatef("%v", f)
 	}
 	switch body := o.Body.(type) {
 	case controller.Service:
-		w.service(f, body, user)
+		w.recordService(f, body, user)
 		if user {
 			w.users.checkWrite(f.Change, before)
 		} else if before == nil || before.Deleting != o.Deleting {
@@ -195,17 +195,17 @@ func (w *watch) written(f controller.Written) {
 	case controller.Lease:
 		w.leases.checkGrant(f.By)
 	case controller.Machine:
-		w.beat(o.Name)
+		w.recordHeartbeat(o.Name)
 	case controller.Instance:
 		switch {
 		case o.Version == o.UID:
-			w.created(o, body)
+			w.checkCreation(o, body)
 		case o.Deleting && body.Pet && slices.Contains(w.cluster.managers, f.By):
-			w.stopped(o, body)
+			w.checkPetStop(o, body)
 		}
 	case controller.Volume:
 		if f.Gone {
-			w.deleted(o)
+			w.checkVolumeDeletion(o)
 		}
 		w.volumes[o.Name] = o.Version
 	}
@@ -220,8 +220,8 @@ func (w *watch) standBy(role string) {
 	}
 }
 
-// service takes in what is desired.
-func (w *watch) service(f controller.Written, now controller.Service, user bool) {
+// recordService takes in what is desired.
+func (w *watch) recordService(f controller.Written, now controller.Service, user bool) {
 	o := f.Object
 	h := w.services[o.UID]
 	if h == nil {
@@ -247,8 +247,8 @@ func (w *watch) service(f controller.Written, now controller.Service, user bool)
 	}
 }
 
-// created takes in a new instance.
-func (w *watch) created(o *controller.Object, i controller.Instance) {
+// checkCreation takes in a new instance.
+func (w *watch) checkCreation(o *controller.Object, i controller.Instance) {
 	w.made[o.UID] = w.run.World.Now()
 	h, maker, made := w.services[o.Owner.UID], w.makers[o.Name], 0
 	for _, other := range w.store().Objects().All(controller.InstanceKind) {
@@ -261,8 +261,8 @@ func (w *watch) created(o *controller.Object, i controller.Instance) {
 	})
 }
 
-// beat takes in that a machine is alive.
-func (w *watch) beat(machine string) {
+// recordHeartbeat takes in that a machine is alive.
+func (w *watch) recordHeartbeat(machine string) {
 	now, p := w.run.World.Now(), w.beats[machine]
 	if now.Sub(p.last) > irregular {
 		p.trouble = now
@@ -271,8 +271,8 @@ func (w *watch) beat(machine string) {
 	w.beats[machine] = p
 }
 
-// stopped takes in that a pet has to end. There is a reason if its service has changed since it was made, or its machine was not well.
-func (w *watch) stopped(o *controller.Object, i controller.Instance) {
+// checkPetStop takes in that a pet has to end. There is a reason if its service has changed since it was made, or its machine was not well.
+func (w *watch) checkPetStop(o *controller.Object, i controller.Instance) {
 	h, machine := w.services[o.Owner.UID], w.beats[i.Machine]
 	since := h.wanted[i.Slot]
 	changed := since == 0 || since > o.UID || h.since > o.UID || h.now.Wanted() != i.Program
@@ -282,10 +282,10 @@ func (w *watch) stopped(o *controller.Object, i controller.Instance) {
 	})
 }
 
-// deleted takes in that a volume is gone.
-func (w *watch) deleted(o *controller.Object) {
+// checkVolumeDeletion takes in that a volume is gone.
+func (w *watch) checkVolumeDeletion(o *controller.Object) {
 	for _, machine := range w.cluster.machines {
-		_, runs := w.state(machine, o.Name)
+		_, runs := w.instanceState(machine, o.Name)
 		w.unused.Check(!runs, func() string { return fmt.Sprintf("volume %s is deleted while %v uses it", o.Name, machine) })
 	}
 	since := w.services[o.Owner.UID].wanted[o.Body.(controller.Volume).Slot]

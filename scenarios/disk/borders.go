@@ -37,8 +37,8 @@ func watchBorders(r *harness.Run, segment int64) *borders {
 	return b
 }
 
-// wrote takes in an entry of a segment, from its first byte to the one behind it.
-func (b *borders) wrote(from, to int64) {
+// recordEntry takes in an entry of a segment, from its first byte to the one behind it.
+func (b *borders) recordEntry(from, to int64) {
 	if to == b.segment {
 		b.full()
 	}
@@ -75,7 +75,7 @@ func (f borderFile) Append(b []byte) error {
 	err := f.File.Append(b)
 	if err == nil {
 		end := f.Size()
-		f.wrote(end-int64(len(b)), end)
+		f.recordEntry(end-int64(len(b)), end)
 	}
 	return err
 }

@@ -92,8 +92,8 @@ func journalRush(p *sim.Proc, server sim.NodeID, op JournalOp, first int) {
 // journalPatience is how long a client waits for an answer.
 const journalPatience = time.Second
 
-// record is one of a size that says a value again and again.
-func record(value string, size int) string {
+// padRecord is one of a size that says a value again and again.
+func padRecord(value string, size int) string {
 	size = max(size, len(value)+1)
 	return (value + " " + strings.Repeat(value+".", size/(len(value)+1)))[:size]
 }
@@ -106,7 +106,7 @@ func journalOp(o nemesis.Op) JournalOp {
 	op := JournalOp{Kind: o.Kind}
 	switch o.Kind {
 	case "append", "post", "abort", "rush":
-		op.Record = record(o.Value, n)
+		op.Record = padRecord(o.Value, n)
 		switch o.Kind {
 		case "abort":
 			op.Count, op.Synced = 1+n%4, n%3 != 0

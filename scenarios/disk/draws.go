@@ -19,7 +19,7 @@ func longSize(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
 func wholePage(nemesis.Op, []nemesis.Op, func(int) int) string {
 	return strconv.Itoa(disksim.PageSize - naiveHead)
 }
-func aligned(nemesis.Op, []nemesis.Op, func(int) int) string {
+func alignedSize(nemesis.Op, []nemesis.Op, func(int) int) string {
 	return strconv.Itoa(disksim.SectorSize/8 - naiveHead)
 }
 

@@ -29,26 +29,26 @@ func watchPromises(r *harness.Run, check *journalCheck) *promises {
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case JournalOpened:
-			k.opened(f)
-			k.tidies(r.World.Node(s.Node))
+			k.checkRecovery(f)
+			k.checkFileCount(r.World.Node(s.Node))
 		case JournalWrote:
 			k.durable = max(k.durable, f.Index)
 			k.first = r.World.Node(s.Node).(*journal).log.First() // nothing was trimmed since the sync: the node is busy until it has told of it
-			k.tidies(r.World.Node(s.Node))
+			k.checkFileCount(r.World.Node(s.Node))
 		case JournalSynced:
 			k.durable = max(k.durable, f.Index)
 		case JournalSaw:
 			if f.Op.Kind == "trim" && f.Outcome == sim.OK {
-				k.trims(f)
+				k.checkTrim(f)
 			}
 		}
 	})
 	return k
 }
 
-// opened compares what a log has with what it had. One that was wiped before any client knew of a record begins anew, rightly;
+// checkRecovery compares what a log has with what it had. One that was wiped before any client knew of a record begins anew, rightly;
 // if a client does, it does not open.
-func (k *promises) opened(f JournalOpened) {
+func (k *promises) checkRecovery(f JournalOpened) {
 	if wiped := k.check.disk().Wiped; wiped > k.wiped {
 		k.wiped, k.durable, k.first = wiped, 0, 0
 	}
@@ -62,8 +62,8 @@ func (k *promises) opened(f JournalOpened) {
 	}
 }
 
-// trims checks that a trim has left no record below its index, which is the first from then on, or behind the last.
-func (k *promises) trims(f JournalSaw) {
+// checkTrim checks that a trim has left no record below its index, which is the first from then on, or behind the last.
+func (k *promises) checkTrim(f JournalSaw) {
 	for index := f.Answer.Index; index < min(f.Op.Index, uint64(len(k.check.records))); index++ {
 		if r := &k.check.records[index]; r.since != 0 && r.since < f.Call {
 			k.trimmed.Violatef("%s leaves record %d, %s", f.Op, index, brief(r.record))
@@ -73,9 +73,9 @@ func (k *promises) trims(f JournalSaw) {
 	k.trimmed.Hold()
 }
 
-// tidies counts files, when a log has synced all that it has. Each but the first begins with a record of its own, which is there
+// checkFileCount counts files, when a log has synced all that it has. Each but the first begins with a record of its own, which is there
 // or the next.
-func (k *promises) tidies(node sim.Node) {
+func (k *promises) checkFileCount(node sim.Node) {
 	log := node.(*journal).log.(*wal.Log)
 	files, most := len(k.disk.List("journal/")), log.Next()-log.First()+1
 	if uint64(files) > most {

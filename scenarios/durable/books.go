@@ -54,8 +54,8 @@ func (b *books) payment(id string) *payment {
 	return p
 }
 
-// charges takes in that a payment has taken money from its account, or given it back.
-func (b *books) charges(id string, amount int) {
+// recordCharge takes in that a payment has taken money from its account, or given it back.
+func (b *books) recordCharge(id string, amount int) {
 	p := b.payment(id)
 	if amount < 0 {
 		p.givenBack++
@@ -67,8 +67,8 @@ func (b *books) charges(id string, amount int) {
 	})
 }
 
-// decides takes in what a payment is said to have come to.
-func (b *books) decides(id, status string) {
+// recordDecision takes in what a payment is said to have come to.
+func (b *books) recordDecision(id, status string) {
 	p := b.payment(id)
 	p.status = status
 	b.fitNotices(id, p)
@@ -86,8 +86,8 @@ func (b *books) decides(id, status string) {
 	})
 }
 
-// notices takes in that a notice was sent.
-func (b *books) notices(id string) {
+// recordNotice takes in that a notice was sent.
+func (b *books) recordNotice(id string) {
 	p := b.payment(id)
 	p.notices++
 	b.notice.Check(p.notices == 1, func() string { return fmt.Sprintf("%d notifications were sent for %s", p.notices, id) })

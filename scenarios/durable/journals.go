@@ -87,14 +87,14 @@ func watchJournals(r *harness.Run, partitions int, handlers durable.Handlers) *j
 			j.fast += time.Duration(drift.PPM) * time.Microsecond // they may strike one clock at a time
 		}
 	}
-	r.World.Watch(j.watch)
+	r.World.Watch(j.watchStep)
 	return j
 }
 
-func (j *journals) watch(s *sim.Step) {
+func (j *journals) watchStep(s *sim.Step) {
 	if f, ok := s.Payload.(durable.Placed); ok {
-		if j.news(s, f) {
-			j.follow(s, f)
+		if j.isFirstReport(s, f) {
+			j.applyFact(s, f)
 		}
 		return
 	}
@@ -117,8 +117,8 @@ func (j *journals) watch(s *sim.Step) {
 	}
 }
 
-// news reports whether no copy has told this before. A copy that tells it again must say the same.
-func (j *journals) news(s *sim.Step, f durable.Placed) bool {
+// isFirstReport reports whether no copy has told this before. A copy that tells it again must say the same.
+func (j *journals) isFirstReport(s *sim.Step, f durable.Placed) bool {
 	place := f.Where()
 	told := &j.told[place.Partition]
 	switch at := int(place.At); {
@@ -136,8 +136,8 @@ func (j *journals) news(s *sim.Step, f durable.Placed) bool {
 	return false
 }
 
-// follow keeps the account.
-func (j *journals) follow(s *sim.Step, f durable.Placed) {
+// applyFact keeps the account.
+func (j *journals) applyFact(s *sim.Step, f durable.Placed) {
 	switch f := f.(type) {
 	case durable.Invoked:
 		if j.invocations[f.ID] != nil {
@@ -148,9 +148,9 @@ func (j *journals) follow(s *sim.Step, f durable.Placed) {
 			j.queues()
 		}
 	case durable.Began:
-		j.began(&f)
+		j.checkAttempt(&f)
 	case durable.Journaled:
-		j.journaled(&f)
+		j.checkStep(&f)
 	case durable.StepRefused:
 		if f.Epoch < f.Latest {
 			j.fenced.Hold()
@@ -158,11 +158,11 @@ func (j *journals) follow(s *sim.Step, f durable.Placed) {
 	case durable.Suspends:
 		j.suspended[f.Promise] = wait{s.At, f.For, s.Node, s.Incarnation}
 	case durable.Completed:
-		j.completed(s, &f)
+		j.checkCompletion(s, &f)
 	}
 }
 
-func (j *journals) began(f *durable.Began) {
+func (j *journals) checkAttempt(f *durable.Began) {
 	v := j.invocations[f.ID]
 	if v.epoch > 0 && v.worker != sim.Nobody && j.run.World.Paused(v.worker) {
 		v.paused = v.epoch
@@ -185,7 +185,7 @@ func (j *journals) began(f *durable.Began) {
 	j.writers[object] = f.ID
 }
 
-func (j *journals) journaled(f *durable.Journaled) {
+func (j *journals) checkStep(f *durable.Journaled) {
 	v := j.invocations[f.ID]
 	j.latest.Check(f.Epoch == v.epoch, func() string {
 		return fmt.Sprintf("step %d of %s belongs to attempt %d, but the latest attempt is %d", f.Index, f.ID, f.Epoch, v.epoch)
@@ -213,7 +213,7 @@ func (j *journals) journaled(f *durable.Journaled) {
 		}
 		state[f.Name] = f.Input
 	case durable.Await:
-		j.awaited(f)
+		j.checkAwait(f)
 	case durable.Return:
 		v.returned, v.result = true, f.Input
 		if f.Failed {
@@ -241,8 +241,8 @@ func (j *journals) checkResult(i Invocation, result string) {
 	}
 }
 
-// awaited checks what a wait came to. One that was cancelled has nothing to do with its promise.
-func (j *journals) awaited(f *durable.Journaled) {
+// checkAwait checks what a wait came to. One that was cancelled has nothing to do with its promise.
+func (j *journals) checkAwait(f *durable.Journaled) {
 	switch f.Err() {
 	case durable.Cancelled:
 		j.cancels()
@@ -260,7 +260,7 @@ func (j *journals) awaited(f *durable.Journaled) {
 	})
 }
 
-func (j *journals) completed(s *sim.Step, f *durable.Completed) {
+func (j *journals) checkCompletion(s *sim.Step, f *durable.Completed) {
 	first, again := j.outcomes[f.Promise]
 	j.promise.Check(!again, func() string {
 		return fmt.Sprintf("%s is completed with %s, but was already completed with %s", f.Promise, f.Outcome, first)

@@ -38,7 +38,7 @@ func layoutOf(p nemesis.Plan) layout {
 	switch form := d.Below(3); {
 	case form == 2 && hosts >= 5:
 		copies, partitions, l.keepers = 2, 1, 3
-		l.shared = sharedlog.Layout(nodes(1, l.keepers), 2)
+		l.shared = sharedlog.Layout(nodeIDs(1, l.keepers), 2)
 		l.shared.Retry = 50*time.Millisecond + 2*p.Link.Slowest() + 2*p.Disk.SyncMax
 		l.cluster.Retry *= 2             // a command takes more round trips
 		l.snapshot = max(l.snapshot, 20) // else a node that starts reads for too long
@@ -46,18 +46,18 @@ func layoutOf(p nemesis.Plan) layout {
 		copies = 3
 	}
 	for id := l.keepers + 1; id+copies-1 <= hosts && len(l.cluster.Hosts) < partitions; id += copies {
-		l.cluster.Hosts = append(l.cluster.Hosts, nodes(id, copies))
+		l.cluster.Hosts = append(l.cluster.Hosts, nodeIDs(id, copies))
 	}
 	first := l.keepers + copies*len(l.cluster.Hosts) + 1
-	l.workers = nodes(first, p.Nodes+1-first)
+	l.workers = nodeIDs(first, p.Nodes+1-first)
 	l.patience = 2 * l.cluster.Retry
 	// A clock may have stood still as long as there were faults, and who waits by it is late by that.
 	l.budget = of.Budget + 20*l.patience + p.Duration
 	return l
 }
 
-// nodes are the ids of so many nodes.
-func nodes(first, count int) []sim.NodeID {
+// nodeIDs are the ids of so many nodes.
+func nodeIDs(first, count int) []sim.NodeID {
 	ids := make([]sim.NodeID, count)
 	for i := range ids {
 		ids[i] = sim.NodeID(first + i)
@@ -65,13 +65,13 @@ func nodes(first, count int) []sim.NodeID {
 	return ids
 }
 
-// outside are the ids of systems that no fault strikes: they come behind the clients.
-func outside(p nemesis.Plan, systems int) []sim.NodeID {
-	return nodes(p.Nodes+p.Clients+1, systems)
+// externalIDs are the ids of systems that no fault strikes: they come behind the clients.
+func externalIDs(p nemesis.Plan, systems int) []sim.NodeID {
+	return nodeIDs(p.Nodes+p.Clients+1, systems)
 }
 
-// add adds all nodes to a run.
-func (l *layout) add(r *harness.Run, handlers durable.Handlers) {
+// addNodes adds all nodes to a run.
+func (l *layout) addNodes(r *harness.Run, handlers durable.Handlers) {
 	for range l.keepers {
 		r.World.Add(l.shared.NewKeeper)
 	}
@@ -109,8 +109,8 @@ func (l *layout) logOf(hosts []sim.NodeID) func(s *replicated.Server) replicated
 	}
 }
 
-// furthest is the copy of a partition that has come furthest.
-func (l *layout) furthest(r *harness.Run, partition int) *durable.Partition {
+// furthestReplica is the copy of a partition that has come furthest.
+func (l *layout) furthestReplica(r *harness.Run, partition int) *durable.Partition {
 	var best *durable.Processor
 	for _, id := range l.cluster.Hosts[partition] {
 		n := r.World.Node(id).(*durable.Processor)
@@ -121,16 +121,16 @@ func (l *layout) furthest(r *harness.Run, partition int) *durable.Partition {
 	return best.Partition()
 }
 
-// open are the invocations that have not ended.
-func (l *layout) open(r *harness.Run) (ids []string) {
+// openInvocations are the invocations that have not ended.
+func (l *layout) openInvocations(r *harness.Run) (ids []string) {
 	for part := range l.cluster.Hosts {
-		ids = append(ids, l.furthest(r, part).Open()...)
+		ids = append(ids, l.furthestReplica(r, part).Open()...)
 	}
 	return ids
 }
 
-// space has what handlers on one log survive: all of it.
-func space(name string, kinds ...nemesis.OpKind) nemesis.Space {
+// newSpace has what handlers on one log survive: all of it.
+func newSpace(name string, kinds ...nemesis.OpKind) nemesis.Space {
 	s := nemesis.DefaultSpace(name)
 	s.Nodes = nemesis.Range[int]{Min: 5, Max: 10}
 	s.OpKinds = kinds

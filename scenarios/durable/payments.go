@@ -35,7 +35,7 @@ var (
 )
 
 func oneLog(name, doc string, choose func(s *durable.Payments)) *harness.Scenario {
-	s := scenario(name, doc, func(r *harness.Run) { buildPayments(r, choose) },
+	s := newScenario(name, doc, func(r *harness.Run) { buildPayments(r, choose) },
 		nemesis.OpKind{Kind: "pay", Weight: 10, Key: true, Arg: kit.UpTo(40)},
 		nemesis.OpKind{Kind: "pay-later", Weight: 3, Key: true, Arg: kit.UpTo(40)},
 		nemesis.OpKind{Kind: "pay-again", Weight: 3, Key: true, Arg: kit.UpTo(40)}, // with the key of the payment before
@@ -44,13 +44,13 @@ func oneLog(name, doc string, choose func(s *durable.Payments)) *harness.Scenari
 		nemesis.OpKind{Kind: "mistake", Weight: 1, Key: true, Arg: kit.UpTo(40), Fails: true},
 	)
 	s.Space.Keys = accounts
-	s.Judge = func(r *harness.Run) { r.State.(*payments).judge() }
+	s.Judge = func(r *harness.Run) { r.State.(*payments).checkBalances() }
 	fits := s.Fits
-	s.Fits = func(p nemesis.Plan) error { return cmp.Or(fits(p), amounts(p)) }
+	s.Fits = func(p nemesis.Plan) error { return cmp.Or(fits(p), validateAmounts(p)) }
 	return s
 }
 
-func amounts(p nemesis.Plan) error {
+func validateAmounts(p nemesis.Plan) error {
 	return harness.ArgsAre(p, "an amount of 1 or more", func(op nemesis.Op) bool {
 		n, err := strconv.Atoi(op.Arg)
 		return err == nil && n > 0
@@ -72,62 +72,62 @@ type payments struct {
 func buildPayments(r *harness.Run, choose func(s *durable.Payments)) {
 	k := &payments{system: newSystem(r), books: newBooks(r.Checks, chargedOnce, oneHistory, paidNotice, noticeOnce)}
 	r.State = k
-	outside := k.outside(3)
+	outside := k.externalIDs(3)
 	k.model = durable.Payments{
 		Fraud: outside[0], Notifier: outside[1], Reviewer: outside[2],
 		Opening: opening, Large: 28, Review: 500 * time.Millisecond, GiveBack: 500 * time.Millisecond, Retry: k.cluster.Retry,
 	}
 	choose(&k.model)
-	k.start(k.model.Handlers())
-	k.watch()
-	k.finish(k.client,
+	k.addServers(k.model.Handlers())
+	k.watchPayments()
+	k.addClients(k.runClient,
 		func() sim.Node { return durable.NewFraudCheck(10) },
 		durable.NewNotifier,
 		func() sim.Node { return durable.NewReviewer(k.cluster, 300*time.Millisecond) },
 	)
 }
 
-// watch has the books follow the log, and the notifier.
-func (k *payments) watch() {
+// watchPayments has the books follow the log, and the notifier.
+func (k *payments) watchPayments() {
 	k.transfers = newTransfers(k)
 	k.journals.counted = func(f *durable.Journaled, handler, old string) {
-		k.transfers.follow(f, handler, old)
+		k.transfers.applyStep(f, handler, old)
 		if handler != "pay" || f.Kind != durable.Set || f.Failed {
 			return
 		}
 		if f.Name == "balance" {
-			k.books.charges(f.ID, k.model.Balance(old)-k.model.Balance(f.Input))
+			k.books.recordCharge(f.ID, k.model.Balance(old)-k.model.Balance(f.Input))
 		} else if strings.HasPrefix(f.Name, "status ") {
-			k.books.decides(f.ID, f.Input)
+			k.books.recordDecision(f.ID, f.Input)
 		}
 	}
 	k.run.World.Watch(func(s *sim.Step) {
 		if f, ok := s.Payload.(durable.Noticed); ok {
-			k.books.notices(f.Payment)
+			k.books.recordNotice(f.Payment)
 		}
 	})
 }
 
-func (k *payments) client(p *sim.Proc, number int, ops []nemesis.Op) {
+func (k *payments) runClient(p *sim.Proc, number int, ops []nemesis.Op) {
 	c := durable.NewClient(p, k.cluster)
 	last := Invocation{} // that has succeeded
 	for i, op := range k.run.Due(p, ops) {
 		o := orderOf(op, fmt.Sprintf("c%d-%d", number, i))
 		switch op.Kind {
 		case "mistake":
-			k.mistake(p, c, o, last, i)
+			k.sendInvalidRequest(p, c, o, last, i)
 			continue
 		case "pay-again":
 			if last.Handler != "" {
 				o = last
 			}
 		}
-		if k.do(p, c, o) {
+		if k.runInvocation(p, c, o) {
 			last = o
 		}
 	}
 	for i := range k.run.TailSeconds(p) {
-		k.do(p, c, orderOf(nemesis.Op{Kind: "pay", Key: accounts[(number+i)%len(accounts)], Arg: "1"}, fmt.Sprintf("c%d-tail%d", number, i)))
+		k.runInvocation(p, c, orderOf(nemesis.Op{Kind: "pay", Key: accounts[(number+i)%len(accounts)], Arg: "1"}, fmt.Sprintf("c%d-tail%d", number, i)))
 	}
 }
 
@@ -147,8 +147,8 @@ func orderOf(op nemesis.Op, key string) Invocation {
 	return Invocation{op.Key, key, "pay", order.String()}
 }
 
-// mistake asks for what no partition can do. The answer is definite, and nothing comes of it.
-func (k *payments) mistake(p *sim.Proc, c *durable.Client, o, last Invocation, kind int) {
+// sendInvalidRequest asks for what no partition can do. The answer is definite, and nothing comes of it.
+func (k *payments) sendInvalidRequest(p *sim.Proc, c *durable.Client, o, last Invocation, kind int) {
 	operation := p.Op(o)
 	var err, want error
 	switch {
@@ -171,11 +171,11 @@ func (k *payments) mistake(p *sim.Proc, c *durable.Client, o, last Invocation, k
 	})
 }
 
-// judge counts the money: all that was under way has arrived.
-func (k *payments) judge() {
+// checkBalances counts the money: all that was under way has arrived.
+func (k *payments) checkBalances() {
 	conserved := k.run.Checks.Always("money is neither made nor lost")
 	for _, name := range accounts {
-		has := k.model.Balance(k.furthest(k.run, k.cluster.PartitionOf(name)).State(name, "balance"))
+		has := k.model.Balance(k.furthestReplica(k.run, k.cluster.PartitionOf(name)).State(name, "balance"))
 		if want := k.model.Opening + k.transfers.net[name]; has != want {
 			conserved.Violatef("account %s has %d, but the completed payments give %d", name, has, want)
 		}

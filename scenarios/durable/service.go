@@ -39,24 +39,24 @@ func (i Invocation) String() string {
 
 // Scenario is the scenario of a service.
 func (s Service) Scenario(name, doc string, kinds ...nemesis.OpKind) *harness.Scenario {
-	return scenario(name, doc, s.Build, kinds...)
+	return newScenario(name, doc, s.Build, kinds...)
 }
 
 // Build adds the service and its clients to a run. It fits harness.Scenario.
 func (s Service) Build(r *harness.Run) {
 	y := newSystem(r)
-	y.start(s.Handlers(y.outside(len(s.Outside))))
+	y.addServers(s.Handlers(y.externalIDs(len(s.Outside))))
 	if s.Check != nil {
 		y.journals.counted = s.Check(r)
 	}
-	y.finish(func(p *sim.Proc, number int, ops []nemesis.Op) {
+	y.addClients(func(p *sim.Proc, number int, ops []nemesis.Op) {
 		c := durable.NewClient(p, y.cluster)
 		ask := func(op nemesis.Op, key string) {
 			i := s.Invoke(op)
 			if i.Key == "" {
 				i.Key = key
 			}
-			y.do(p, c, i)
+			y.runInvocation(p, c, i)
 		}
 		for i, op := range r.Due(p, ops) {
 			ask(op, fmt.Sprintf("c%d-%d", number, i))
@@ -69,9 +69,9 @@ func (s Service) Build(r *harness.Run) {
 	}, s.Outside...)
 }
 
-func scenario(name, doc string, build func(r *harness.Run), kinds ...nemesis.OpKind) *harness.Scenario {
+func newScenario(name, doc string, build func(r *harness.Run), kinds ...nemesis.OpKind) *harness.Scenario {
 	return &harness.Scenario{
-		Name: name, Doc: doc, Words: words, Space: space(name, kinds...), Tail: 8 * time.Second,
+		Name: name, Doc: doc, Words: words, Space: newSpace(name, kinds...), Tail: 8 * time.Second,
 		Build: build,
 		Facts: []string{"Invoked", "Outdated", "Replayed", "StepRefused"},
 		Fits: func(p nemesis.Plan) error {
@@ -109,18 +109,18 @@ func newSystem(r *harness.Run) *system {
 	return y
 }
 
-// outside are the ids of so many systems that no fault strikes. They come behind the clients.
-func (y *system) outside(systems int) (ids []sim.NodeID) { return outside(y.run.Plan, systems) }
+// externalIDs are the ids of so many systems that no fault strikes. They come behind the clients.
+func (y *system) externalIDs(systems int) (ids []sim.NodeID) { return externalIDs(y.run.Plan, systems) }
 
-// start adds partitions and workers.
-func (y *system) start(handlers durable.Handlers) {
+// addServers adds partitions and workers.
+func (y *system) addServers(handlers durable.Handlers) {
 	y.journals = watchJournals(y.run, len(y.cluster.Hosts), handlers)
-	y.add(y.run, handlers)
+	y.addNodes(y.run, handlers)
 	monitor.WatchHalts(y.run, func(f sim.Fact) bool { return monitor.Is[replicated.Stopped](f) || monitor.Is[sharedlog.Stopped](f) })
 }
 
-// finish adds the clients, and the systems outside, and demands that all comes to an end once faults are over.
-func (y *system) finish(client func(p *sim.Proc, number int, ops []nemesis.Op), outside ...func() sim.Node) {
+// addClients adds the clients, and the systems outside, and demands that all comes to an end once faults are over.
+func (y *system) addClients(client func(p *sim.Proc, number int, ops []nemesis.Op), outside ...func() sim.Node) {
 	idle := y.run.SpawnClients(client)
 	for _, node := range outside {
 		y.run.World.Add(func(sim.NodeID) sim.Node { return node() })
@@ -132,15 +132,15 @@ func (y *system) finish(client func(p *sim.Proc, number int, ops []nemesis.Op), 
 	y.run.Liveness("all invocations end", harness.Progress{
 		Budget: y.budget,
 		Await: func() (progress uint64, done bool) {
-			open := len(y.open(y.run))
+			open := len(y.openInvocations(y.run))
 			return 1<<32 - uint64(open), open == 0
 		},
-		Waiting: func() string { return "these have not finished: " + strings.Join(y.open(y.run), ", ") },
+		Waiting: func() string { return "these have not finished: " + strings.Join(y.openInvocations(y.run), ", ") },
 	}.After(tail))
 }
 
-// do carries out an invocation, and reports whether it has a result. All who ask with one key must be told the same.
-func (y *system) do(p *sim.Proc, c *durable.Client, i Invocation) bool {
+// runInvocation carries out an invocation, and reports whether it has a result. All who ask with one key must be told the same.
+func (y *system) runInvocation(p *sim.Proc, c *durable.Client, i Invocation) bool {
 	operation := p.Op(i)
 	result, err := c.Invoke(p, i.Object, i.Key, i.Handler, i.Input)
 	var failure durable.Failure

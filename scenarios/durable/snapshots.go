@@ -23,14 +23,16 @@ func (y *system) watchSnapshots() {
 	for at := snapshotEvery; at < r.Plan.Duration; at += snapshotEvery {
 		r.World.At(clock.Time(at), func() {
 			number := int(at/snapshotEvery) % len(y.cluster.Hosts)
-			live := y.furthest(r, number)
+			live := y.furthestReplica(r, number)
 			if live.Size() == 0 {
 				return
 			}
 			loaded := durable.NewPartition(number, y.journals.handlers, durable.Limits{})
 			loaded.Load(nil, string(live.Save(nil)))
 			path, differs := findDifference(reflect.ValueOf(live), reflect.ValueOf(loaded))
-			complete.Check(!differs, func() string { return fmt.Sprintf("partition %d differs in %s after being saved and loaded", number, path) })
+			complete.Check(!differs, func() string {
+				return fmt.Sprintf("partition %d differs in %s after being saved and loaded", number, path)
+			})
 		})
 	}
 
@@ -47,7 +49,9 @@ func (y *system) watchSnapshots() {
 		}
 		loaded := codec.LoadResult(string(codec.SaveResult(nil, reply)))
 		path, differs := findDifference(reflect.ValueOf(reply), reflect.ValueOf(loaded))
-		complete.Check(!differs, func() string { return fmt.Sprintf("the reply %v differs in %s after being saved and loaded", reply, path) })
+		complete.Check(!differs, func() string {
+			return fmt.Sprintf("the reply %v differs in %s after being saved and loaded", reply, path)
+		})
 	})
 }
 

@@ -25,7 +25,7 @@ var (
 )
 
 func manySystems(name, property string, noticeFirst bool, doc string) *harness.Scenario {
-	s := space(name, nemesis.OpKind{Kind: "pay", Weight: 1, Key: true, Arg: kit.UpTo(40)})
+	s := newSpace(name, nemesis.OpKind{Kind: "pay", Weight: 1, Key: true, Arg: kit.UpTo(40)})
 	s.Keys, s.Facts = accounts, nil
 	s.Faults = append(s.Faults,
 		nemesis.FaultKind{Kind: "pause", Count: nemesis.Range[int]{Min: 10, Max: 20}, Share: sim.Million},
@@ -35,13 +35,13 @@ func manySystems(name, property string, noticeFirst bool, doc string) *harness.S
 	return &harness.Scenario{
 		Name: name, Doc: doc, Words: words, Anomaly: kit.Always(property), Space: s, Tail: 5 * time.Second,
 		Build: func(r *harness.Run) { buildSystems(r, property, noticeFirst) },
-		Fits:  amounts,
+		Fits:  validateAmounts,
 	}
 }
 
 func buildSystems(r *harness.Run, property string, noticeFirst bool) {
 	retry := group.LimitsOf(r.Plan).Retry
-	ids := outside(r.Plan, 6)
+	ids := externalIDs(r.Plan, 6)
 	s := &durable.Systems{
 		Fraud: ids[0], Notifier: ids[1], Locks: ids[2], Accounts: ids[3], Statuses: ids[4], Queue: ids[5],
 		Lease: retry, Retry: retry, NoticeFirst: noticeFirst,
@@ -87,11 +87,11 @@ func watchSystems(r *harness.Run, property string) {
 			b.lock.Check(owners[f.Account] == f.Owner, func() string {
 				return fmt.Sprintf("%s changes %s while %s holds the lock", f.Owner, f.Account, owners[f.Account])
 			})
-			b.charges(f.Payment, f.Amount)
+			b.recordCharge(f.Payment, f.Amount)
 		case durable.Decided:
-			b.decides(f.Payment, f.Status)
+			b.recordDecision(f.Payment, f.Status)
 		case durable.Noticed:
-			b.notices(f.Payment)
+			b.recordNotice(f.Payment)
 		}
 	})
 }

@@ -36,7 +36,7 @@ func newTransfers(k *payments) *transfers {
 	}
 }
 
-func (t *transfers) follow(f *durable.Journaled, handler, old string) {
+func (t *transfers) applyStep(f *durable.Journaled, handler, old string) {
 	if handler != "pay" {
 		return
 	}

@@ -34,36 +34,36 @@ const (
 	longestThought = 200 * time.Millisecond
 )
 
-func (c *client) do(op nemesis.Op) {
+func (c *client) runOp(op nemesis.Op) {
 	call := c.Op(op)
 	switch op.Kind {
 	case "read":
-		if o, _, ok := c.get(op.Key); ok {
+		if o, _, ok := c.readKey(op.Key); ok {
 			call.OK(o.String())
 		} else {
 			call.Fail()
 		}
 		return
 	case "turn":
-		c.turn(call)
+		c.changeRing(call)
 		return
 	}
 	var context clock.Vector
 	seen := new(big.Int)
 	if op.Kind != "write" {
-		o, all, ok := c.get(op.Key)
+		o, all, ok := c.readKey(op.Key)
 		if !ok {
 			call.Fail()
 			return
 		}
 		context, seen = o.Context, all
-		c.watch.merges(o)
+		c.watch.recordMerge(o)
 		c.Sleep(time.Duration(c.Rand().Int64N(int64(longestThought)))) // others may write meanwhile
 	}
 	c.asked++
 	r := request{c.ID(), c.asked}
-	c.watch.ask(r, op.Value, seen)
-	answer, ok := c.ask(c.anyNode(op.Key), &dynamo.Put{ID: c.asked, Key: op.Key, Context: context, Text: op.Value})
+	c.watch.recordRequest(r, op.Value, seen)
+	answer, ok := c.sendRequest(c.anyNode(op.Key), &dynamo.Put{ID: c.asked, Key: op.Key, Context: context, Text: op.Value})
 	switch {
 	case !ok:
 		call.Info()
@@ -71,30 +71,30 @@ func (c *client) do(op nemesis.Op) {
 		call.Fail()
 	default:
 		call.OK(nil)
-		c.watch.acknowledged(op.Key, r, seen)
+		c.watch.checkAck(op.Key, r, seen)
 		c.session(op.Key).written = append(c.session(op.Key).written, r)
 	}
 }
 
-// get reads a key. all is what the client has seen by that.
-func (c *client) get(key string) (o dynamo.Object, all *big.Int, ok bool) {
+// readKey reads a key. all is what the client has seen by that.
+func (c *client) readKey(key string) (o dynamo.Object, all *big.Int, ok bool) {
 	var answer *dynamo.Answer
 	due := c.watch.replicas.dueInRead(key)
 	for i := 0; i < tries && !ok; i++ {
 		c.asked++
-		answer, ok = c.ask(c.anyNode(key), &dynamo.Get{ID: c.asked, Key: key})
+		answer, ok = c.sendRequest(c.anyNode(key), &dynamo.Get{ID: c.asked, Key: key})
 	}
 	if !ok {
 		return o, nil, false
 	}
-	all, ok = c.watch.of(key, answer.Object)
+	all, ok = c.watch.historyOf(key, answer.Object)
 	if !ok {
 		c.watch.written.Violatef("%v reads %v in %s", c.run.Name(c.ID()), answer.Object, key)
 		return o, nil, false
 	}
 	c.watch.written.HoldFor(len(answer.Object.Versions))
 	if c.watch.setup.quorumsMeet() {
-		c.watch.reads(c, key, all)
+		c.watch.checkSessionRead(c, key, all)
 		c.watch.replicas.checkRead(c.ID(), key, all, due)
 	}
 	return answer.Object, all, true
@@ -107,8 +107,8 @@ func (c *client) session(key string) *session {
 	return c.seen[key]
 }
 
-// ask sends a request, whose ID is the client's latest.
-func (c *client) ask(node sim.NodeID, m sim.Message) (*dynamo.Answer, bool) {
+// sendRequest sends a request, whose ID is the client's latest.
+func (c *client) sendRequest(node sim.NodeID, m sim.Message) (*dynamo.Answer, bool) {
 	id := c.asked
 	answer, ok := c.Call(node, m, patience, func(m sim.Message) bool { return m.(*dynamo.Answer).ID == id })
 	if !ok {
@@ -126,8 +126,8 @@ func (c *client) anyNode(key string) sim.NodeID {
 	return nodes[c.Rand().IntN(len(nodes))]
 }
 
-// turn has a node join or leave that is no founder.
-func (c *client) turn(call sim.Operation) {
+// changeRing has a node join or leave that is no founder.
+func (c *client) changeRing(call sim.Operation) {
 	nodes := c.run.Servers()
 	if len(nodes) <= founders {
 		call.Fail()
@@ -136,7 +136,7 @@ func (c *client) turn(call sim.Operation) {
 	c.asked++
 	later := nodes[founders:]
 	m := &dynamo.Turn{ID: c.asked, Node: later[c.Rand().IntN(len(later))], In: c.Rand().IntN(2) == 0}
-	if answer, ok := c.ask(nodes[c.Rand().IntN(len(nodes))], m); !ok {
+	if answer, ok := c.sendRequest(nodes[c.Rand().IntN(len(nodes))], m); !ok {
 		call.Info()
 	} else if answer.Err != "" {
 		call.Fail()

@@ -29,43 +29,43 @@ const (
 )
 
 var (
-	withSiblings = scenario("dynamo/siblings", "A quorum store accepts writes while owners are down. Concurrent writes remain siblings until a client merges them.",
+	withSiblings = newScenario("dynamo/siblings", "A quorum store accepts writes while owners are down. Concurrent writes remain siblings until a client merges them.",
 		setup{sloppy: true})
 
-	strict = scenario("dynamo/strict", "Read and write quorums overlap, so clients get read-your-writes and monotonic reads.",
+	strict = newScenario("dynamo/strict", "Read and write quorums overlap, so clients get read-your-writes and monotonic reads.",
 		setup{sessions: []string{ownReads, again}})
 
-	changing = scenario("dynamo/ring", "Nodes join and leave the ring while clients write, and keys migrate to their new owners.", setup{sloppy: true, turns: true})
+	changing = newScenario("dynamo/ring", "Nodes join and leave the ring while clients write, and keys migrate to their new owners.", setup{sloppy: true, turns: true})
 
-	lastWriter = violating(scenario("dynamo/last-writer-wins",
+	lastWriter = violating(newScenario("dynamo/last-writer-wins",
 		"A demonstration: last-writer-wins with skewed clocks discards one of two concurrent, acknowledged writes.",
 		setup{versions: dynamo.LastWriter, merges: true}), stays,
 		nemesis.FaultKind{Kind: "clock_jump", Count: nemesis.Range[int]{Min: 1, Max: 3}})
 
-	sloppy = violating(scenario("dynamo/sloppy",
+	sloppy = violating(newScenario("dynamo/sloppy",
 		"A demonstration: sloppy quorums violate read-your-writes while owners are partitioned away.",
 		setup{sloppy: true, sessions: []string{ownReads}}), ownReads,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
-	sloppyReads = violating(scenario("dynamo/sloppy-reads",
+	sloppyReads = violating(newScenario("dynamo/sloppy-reads",
 		"A demonstration: sloppy quorums violate monotonic reads while owners are partitioned away.",
 		setup{sloppy: true, sessions: []string{again}}), again,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 4, Max: 8}})
 
-	hasty = crowded(violating(scenario("dynamo/no-write-back",
+	hasty = withBursts(violating(newScenario("dynamo/no-write-back",
 		"A demonstration: without write-back, one read sees a write that only one owner has, and the next read misses it.",
 		setup{sessions: []string{ownReads, again}, hasty: true}), again,
 		nemesis.FaultKind{Kind: "partition", Count: nemesis.Range[int]{Min: 8, Max: 16}}))
 
-	explosion = violating(scenario("dynamo/explosion",
+	explosion = violating(newScenario("dynamo/explosion",
 		"A demonstration: a single vector clock per key cannot tell which values a write supersedes, so siblings pile up.",
 		setup{versions: dynamo.Vectors}), apart)
 
-	resurrection = violating(scenario("dynamo/resurrection",
+	resurrection = violating(newScenario("dynamo/resurrection",
 		"A demonstration: tombstones are collected while an owner is down, and its return resurrects deleted values.",
 		setup{versions: dynamo.LastWriter, grace: time.Second}), buried, goneForLong)
 
-	resurrectedSibling = violating(scenario("dynamo/resurrected-sibling",
+	resurrectedSibling = violating(newScenario("dynamo/resurrected-sibling",
 		"A demonstration: collecting a tombstone also drops the key's vector clock, so a returning owner resurrects a deleted sibling.",
 		setup{grace: time.Second}), buried, goneForLong)
 
@@ -87,7 +87,7 @@ type setup struct {
 
 func (c *setup) quorumsMeet() bool { return len(c.sessions) > 0 }
 
-func scenario(name, doc string, c setup) *harness.Scenario {
+func newScenario(name, doc string, c setup) *harness.Scenario {
 	s := nemesis.DefaultSpace(name)
 	s.Nodes = nemesis.Range[int]{Min: 4, Max: 6}
 	s.OpKinds = []nemesis.OpKind{
@@ -120,7 +120,7 @@ func scenario(name, doc string, c setup) *harness.Scenario {
 	return &harness.Scenario{
 		Name: name, Doc: doc, Space: s, Facts: facts, Words: words,
 		Tail:  2 * time.Second,
-		Build: func(r *harness.Run) { build(r, c) },
+		Build: func(r *harness.Run) { buildCluster(r, c) },
 		Floors: []harness.Floor{
 			{Count: "operations", Least: 80}, {Count: "ok", Least: 50}, {Count: "clients", Least: 3}, {Count: "crashes", Least: 3}, {Count: "packets lost", Least: 20},
 		},
@@ -134,8 +134,8 @@ func violating(s *harness.Scenario, anomaly string, faults ...nemesis.FaultKind)
 	return kit.Minimal(s, kit.Always(anomaly), faults...)
 }
 
-// crowded has a scenario's faults and operations come close together: its anomaly takes a client that reads twice while a write is under way.
-func crowded(s *harness.Scenario) *harness.Scenario {
+// withBursts has a scenario's faults and operations come close together: its anomaly takes a client that reads twice while a write is under way.
+func withBursts(s *harness.Scenario) *harness.Scenario {
 	s.Space.Storms = nemesis.Range[int]{Min: 2, Max: 4}
 	return s
 }
@@ -143,8 +143,8 @@ func crowded(s *harness.Scenario) *harness.Scenario {
 // founders begin the ring that changes, and stay: there are always more than a key has owners.
 const founders = 4
 
-// config draws what a deployment may choose.
-func config(r *harness.Run, c setup) dynamo.Config {
+// drawConfig draws what a deployment may choose.
+func drawConfig(r *harness.Run, c setup) dynamo.Config {
 	d := sim.NewStream(r.Plan.Seed, "dynamo config")
 	members := r.Servers()
 	if c.turns {
@@ -168,7 +168,7 @@ func config(r *harness.Run, c setup) dynamo.Config {
 		config.R, config.W = 1+int(d.Below(uint64(ring.N))), 1+int(d.Below(uint64(ring.N)))
 	}
 	if c.sloppy && !c.quorumsMeet() && d.Chance(sim.Million/2) {
-		config.NewDetector = func() dynamo.Detector { return &detector{gossip.NewSwim(swim(r))} }
+		config.NewDetector = func() dynamo.Detector { return &detector{gossip.NewSwim(swimConfig(r))} }
 	}
 	return config
 }
@@ -181,7 +181,7 @@ type detector struct{ *gossip.Swim }
 // Down implements dynamo.Detector.
 func (d *detector) Down(id sim.NodeID) bool { return d.State(id).Status >= gossip.SwimSuspect }
 
-func swim(r *harness.Run) gossip.SwimConfig {
+func swimConfig(r *harness.Run) gossip.SwimConfig {
 	c := gossip.DefaultSwim()
 	c.Known = r.Servers()
 	c.Timeout = max(50*time.Millisecond, 3*r.Plan.Link.Latency.Max)
@@ -189,18 +189,18 @@ func swim(r *harness.Run) gossip.SwimConfig {
 	return c
 }
 
-func build(r *harness.Run, c setup) {
-	config := config(r, c)
-	w := watch(r, c, config)
+func buildCluster(r *harness.Run, c setup) {
+	config := drawConfig(r, c)
+	w := newWatcher(r, c, config)
 	r.AddServers(func(sim.NodeID) sim.Node { return dynamo.New(config) })
 	idle := r.SpawnClients(func(p *sim.Proc, _ int, ops []nemesis.Op) {
 		c := &client{Proc: p, run: r, watch: w, seen: make(map[string]*session)}
 		for _, op := range r.Due(p, ops) {
-			c.do(op)
+			c.runOp(op)
 		}
 	})
 	if w.replicas != nil {
 		monitor.Sends(r, w.replicas.onSend)
 	}
-	w.converge(idle)
+	w.requireConvergence(idle)
 }

@@ -22,8 +22,8 @@ func TestDemonstrationsHaveTheirCause(t *testing.T) {
 		{sloppyReads, strict},
 		{hasty, strict},
 		{explosion, withSiblings},
-		{resurrection, scenario("late collection", "", setup{versions: dynamo.LastWriter, grace: longer})},
-		{resurrectedSibling, scenario("late collection of siblings", "", setup{grace: longer})},
+		{resurrection, newScenario("late collection", "", setup{versions: dynamo.LastWriter, grace: longer})},
+		{resurrectedSibling, newScenario("late collection of siblings", "", setup{grace: longer})},
 	} {
 		t.Run(test.demonstration.Name, func(t *testing.T) {
 			failed := 0

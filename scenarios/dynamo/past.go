@@ -39,17 +39,19 @@ func newPast() past {
 	return past{asked: make(map[request]*big.Int), text: make(map[request]string), number: make(map[dot]int)}
 }
 
-func (p *past) ask(r request, text string, seen *big.Int) { p.asked[r], p.text[r] = seen, text }
+func (p *past) recordRequest(r request, text string, seen *big.Int) {
+	p.asked[r], p.text[r] = seen, text
+}
 
-// accept notes a write. If its dot was there before, a crash has taken the write that had it.
-func (p *past) accept(f dynamo.Accepted) {
+// recordWrite notes a write. If its dot was there before, a crash has taken the write that had it.
+func (p *past) recordWrite(f dynamo.Accepted) {
 	r := request{f.Client, f.Request}
 	p.number[dot{f.Key, f.Dot}] = len(p.writes)
 	p.writes = append(p.writes, write{r, p.text[r], p.asked[r]})
 }
 
-// of is what an object has or had: its versions, and all that came before them. It is false if nobody has written that.
-func (p *past) of(key string, o dynamo.Object) (*big.Int, bool) {
+// historyOf is what an object has or had: its versions, and all that came before them. It is false if nobody has written that.
+func (p *past) historyOf(key string, o dynamo.Object) (*big.Int, bool) {
 	all := new(big.Int)
 	for _, v := range o.Versions {
 		n, ok := p.number[dot{key, v.Dot}]
@@ -62,8 +64,8 @@ func (p *past) of(key string, o dynamo.Object) (*big.Int, bool) {
 	return all, true
 }
 
-// replaced is a version of an object that another one had seen; empty if there is none.
-func (p *past) replaced(key string, o dynamo.Object) string {
+// findSuperseded is a version of an object that another one had seen; empty if there is none.
+func (p *past) findSuperseded(key string, o dynamo.Object) string {
 	for _, v := range o.Versions {
 		for _, w := range o.Versions {
 			if p.writes[p.number[dot{key, w.Dot}]].seen.Bit(p.number[dot{key, v.Dot}]) == 1 {
@@ -74,8 +76,8 @@ func (p *past) replaced(key string, o dynamo.Object) string {
 	return ""
 }
 
-// has reports whether a write that a request asked for is in a set.
-func (p *past) has(set *big.Int, r request) bool {
+// containsWrite reports whether a write that a request asked for is in a set.
+func (p *past) containsWrite(set *big.Int, r request) bool {
 	for n := range p.writes {
 		if p.writes[n].request == r && set.Bit(n) == 1 {
 			return true
@@ -84,8 +86,8 @@ func (p *past) has(set *big.Int, r request) bool {
 	return false
 }
 
-// list is a set in words.
-func (p *past) list(set *big.Int) string {
+// formatSet is a set in words.
+func (p *past) formatSet(set *big.Int) string {
 	var list []string
 	for n, w := range p.writes {
 		if set.Bit(n) == 1 {

@@ -51,8 +51,8 @@ func watchReplicas(w *watcher) *replicas {
 	return r
 }
 
-// without returns the writes of a set that another set lacks. Nil is the empty set.
-func without(set, other *big.Int) *big.Int {
+// setDifference returns the writes of a set that another set lacks. Nil is the empty set.
+func setDifference(set, other *big.Int) *big.Int {
 	rest := new(big.Int)
 	if set != nil {
 		rest.Set(set)
@@ -64,14 +64,14 @@ func without(set, other *big.Int) *big.Int {
 }
 
 func (r *replicas) checkKept(at place, o dynamo.Object) {
-	all, ok := r.of(at.key, o)
+	all, ok := r.historyOf(at.key, o)
 	if !ok {
 		return // watcher.kept reports that
 	}
 	if before := r.holds[at]; before != nil {
-		lost := without(before, all)
+		lost := setDifference(before, all)
 		r.keeps.Check(lost.Sign() == 0, func() string {
-			return fmt.Sprintf("%v has %v in %s, but has lost %s", at.node, o, at.key, r.list(lost))
+			return fmt.Sprintf("%v has %v in %s, but has lost %s", at.node, o, at.key, r.formatSet(lost))
 		})
 	}
 	r.holds[at] = all
@@ -79,9 +79,9 @@ func (r *replicas) checkKept(at place, o dynamo.Object) {
 
 func (r *replicas) checkDropped(at place) {
 	for _, owner := range r.node(at.node).Ring().OwnersOf(at.key) {
-		lost := without(r.holds[at], r.had[place{owner, at.key}])
+		lost := setDifference(r.holds[at], r.had[place{owner, at.key}])
 		r.keeps.Check(owner != at.node && lost.Sign() == 0, func() string {
-			return fmt.Sprintf("%v drops %s, but the owner %v is the node itself or lacks %s", at.node, at.key, owner, r.list(lost))
+			return fmt.Sprintf("%v drops %s, but the owner %v is the node itself or lacks %s", at.node, at.key, owner, r.formatSet(lost))
 		})
 	}
 	delete(r.holds, at)
@@ -166,14 +166,14 @@ func (r *replicas) checkRead(client sim.NodeID, key string, all *big.Int, d due)
 	}
 	for _, a := range r.acked[:d.acked] {
 		if a.key == key {
-			r.meets.Check(r.has(all, a.request), func() string {
+			r.meets.Check(r.containsWrite(all, a.request), func() string {
 				return fmt.Sprintf("%v reads %s without %s, which was acknowledged before", r.run.Name(client), key, nameOf(r.text[a.request]))
 			})
 		}
 	}
-	if lost := without(d.read, all); lost.Sign() != 0 {
-		r.meets.Violatef("%v reads %s without %s, which a client has read before", r.run.Name(client), key, r.list(lost))
+	if lost := setDifference(d.read, all); lost.Sign() != 0 {
+		r.meets.Violatef("%v reads %s without %s, which a client has read before", r.run.Name(client), key, r.formatSet(lost))
 	}
-	read := without(r.read[key], nil)
+	read := setDifference(r.read[key], nil)
 	r.read[key] = read.Or(read, all)
 }

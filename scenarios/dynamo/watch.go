@@ -45,7 +45,7 @@ type ack struct {
 	seen *big.Int
 }
 
-func watch(r *harness.Run, c setup, config dynamo.Config) *watcher {
+func newWatcher(r *harness.Run, c setup, config dynamo.Config) *watcher {
 	w := &watcher{
 		past: newPast(), run: r, setup: c, config: config, keys: keysOf(r.Plan), had: make(map[place]*big.Int),
 		written: r.Checks.Always("nothing appears that nobody wrote"),
@@ -72,12 +72,12 @@ func watch(r *harness.Run, c setup, config dynamo.Config) *watcher {
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case dynamo.Accepted:
-			w.accept(f)
+			w.recordWrite(f)
 		case dynamo.Kept:
-			w.kept(s.Node, f.Entry)
+			w.checkStored(s.Node, f.Entry)
 		case dynamo.Recovered:
 			for _, e := range f.Entries {
-				w.kept(s.Node, e)
+				w.checkStored(s.Node, e)
 			}
 		case dynamo.Turned:
 			w.ring = w.ring.Merge(f.Ring.Turns)
@@ -135,14 +135,14 @@ func (w *watcher) watchRepairs() {
 
 func (w *watcher) node(id sim.NodeID) *dynamo.Node { return w.run.World.Node(id).(*dynamo.Node) }
 
-// kept looks at what a node has on its disk.
-func (w *watcher) kept(at sim.NodeID, e dynamo.Entry) {
-	all, ok := w.of(e.Key, e.Object)
+// checkStored looks at what a node has on its disk.
+func (w *watcher) checkStored(at sim.NodeID, e dynamo.Entry) {
+	all, ok := w.historyOf(e.Key, e.Object)
 	if w.written.Check(ok, func() string { return fmt.Sprintf("%v has %v in %s", at, e.Object, e.Key) }); !ok {
 		return
 	}
 	if w.apart != nil && len(e.Object.Versions) > 1 {
-		replaced := w.replaced(e.Key, e.Object)
+		replaced := w.findSuperseded(e.Key, e.Object)
 		w.apart.Check(replaced == "", func() string {
 			return fmt.Sprintf("%v has %v in %s, although one of them supersedes %s", at, e.Object, e.Key, replaced)
 		})
@@ -154,34 +154,34 @@ func (w *watcher) kept(at sim.NodeID, e dynamo.Entry) {
 	w.had[node] = all
 }
 
-// merges is told what a client has read before it writes.
-func (w *watcher) merges(o dynamo.Object) {
+// recordMerge is told what a client has read before it writes.
+func (w *watcher) recordMerge(o dynamo.Object) {
 	if len(o.Versions) > 1 {
 		w.merged()
 	}
 }
 
-// reads holds a client to what it has written and read before.
-func (w *watcher) reads(c *client, key string, all *big.Int) {
+// checkSessionRead holds a client to what it has written and read before.
+func (w *watcher) checkSessionRead(c *client, key string, all *big.Int) {
 	s := c.session(key)
 	if w.own != nil {
 		for _, r := range s.written {
-			w.own.Check(w.has(all, r), func() string {
-				return fmt.Sprintf("%v reads %s without its own write %s; the read returned %s", w.run.Name(c.ID()), key, nameOf(w.text[r]), w.list(all))
+			w.own.Check(w.containsWrite(all, r), func() string {
+				return fmt.Sprintf("%v reads %s without its own write %s; the read returned %s", w.run.Name(c.ID()), key, nameOf(w.text[r]), w.formatSet(all))
 			})
 		}
 	}
 	if w.again != nil && s.read.Sign() != 0 {
 		lost := new(big.Int).AndNot(s.read, all)
 		w.again.Check(lost.Sign() == 0, func() string {
-			return fmt.Sprintf("%v reads %s without %s, which it has read before", w.run.Name(c.ID()), key, w.list(lost))
+			return fmt.Sprintf("%v reads %s without %s, which it has read before", w.run.Name(c.ID()), key, w.formatSet(lost))
 		})
 	}
 	s.read.Or(s.read, all)
 }
 
-// acknowledged is told that a client knows that its write is safe.
-func (w *watcher) acknowledged(key string, r request, seen *big.Int) {
+// checkAck is told that a client knows that its write is safe.
+func (w *watcher) checkAck(key string, r request, seen *big.Int) {
 	w.acked = append(w.acked, ack{key, r, seen})
 	nodes := w.run.Servers()
 	if !w.setup.sloppy && !w.setup.turns {
@@ -189,7 +189,7 @@ func (w *watcher) acknowledged(key string, r request, seen *big.Int) {
 	}
 	disks := 0
 	for _, id := range nodes {
-		if had := w.had[place{id, key}]; had != nil && w.has(had, r) {
+		if had := w.had[place{id, key}]; had != nil && w.containsWrite(had, r) {
 			disks++
 		}
 	}
@@ -203,28 +203,28 @@ func (w *watcher) acknowledged(key string, r request, seen *big.Int) {
 	})
 }
 
-// converge demands that all owners come to have the same, and nobody else anything, once clients are idle. Then there is nothing left that
+// requireConvergence demands that all owners come to have the same, and nobody else anything, once clients are idle. Then there is nothing left that
 // could bring back what is missing.
-func (w *watcher) converge(idle func() bool) {
+func (w *watcher) requireConvergence(idle func() bool) {
 	r := w.run
 	r.Liveness("all owners have the same, and nobody else has anything", harness.Progress{
 		// Each pair of owners compares each partition in a cycle. A packet in a hundred is lost, and a comparison takes six.
 		Budget:  (tries+1)*patience + longestThought + 10*time.Duration(w.config.Ring.Partitions*w.config.Ring.N)*slowestRepair,
 		Nothing: r.Unanswered,
 		Await: func() (progress uint64, done bool) {
-			differing := len(w.differing())
+			differing := len(w.describeDivergence())
 			if differing == 0 && idle() {
-				w.judge()
+				w.checkFinalState()
 				return 0, true
 			}
 			return uint64(len(w.keys) + 2*r.Plan.Nodes - differing), false
 		},
-		Waiting: func() string { return strings.Join(w.differing(), "; ") },
+		Waiting: func() string { return strings.Join(w.describeDivergence(), "; ") },
 	})
 }
 
-// differing says what is not yet as it should be.
-func (w *watcher) differing() (list []string) {
+// describeDivergence says what is not yet as it should be.
+func (w *watcher) describeDivergence() (list []string) {
 	ring := w.node(1).Ring()
 	for _, id := range w.run.Servers() {
 		if n := w.node(id); !n.Ring().Same(ring) {
@@ -243,8 +243,8 @@ func (w *watcher) differing() (list []string) {
 	return list
 }
 
-// judge looks at what is left of all acknowledged writes.
-func (w *watcher) judge() {
+// checkFinalState looks at what is left of all acknowledged writes.
+func (w *watcher) checkFinalState() {
 	if ring := w.node(1).Ring(); w.turned != nil && w.ring.Compare(nil) != clock.Equal {
 		w.turned.Check(ring.Turns.Merge(w.ring).Compare(ring.Turns) == clock.Equal, func() string {
 			return fmt.Sprintf("the ring is %v after the changes %v, but a node had %v", ring, ring.Turns, w.ring)
@@ -252,12 +252,12 @@ func (w *watcher) judge() {
 	}
 	for _, a := range w.acked {
 		o := w.node(w.node(1).Ring().OwnersOf(a.key)[0]).Look(a.key)
-		left, ok := w.of(a.key, o)
+		left, ok := w.historyOf(a.key, o)
 		if !ok {
 			continue // that was found before
 		}
 		if w.stays != nil {
-			w.stays.Check(w.has(left, a.request), func() string {
+			w.stays.Check(w.containsWrite(left, a.request), func() string {
 				return fmt.Sprintf("%s of %v was acknowledged, but %s has %v", nameOf(w.text[a.request]), w.run.Name(a.client), a.key, o)
 			})
 			continue

@@ -127,7 +127,7 @@ func watchAntiEntropy(r *harness.Run, c gossip.EntropyConfig) *entropyGroup {
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case gossip.EntropyStored:
-			g.store(s.Node, f.Stamp)
+			g.recordStored(s.Node, f.Stamp)
 			site := s.Node.String() + f.Key
 			if f.Dead {
 				spread.Bury(s.Node, f.Key, f.Stamp, activeSince(f.EntropyEntry))

@@ -84,7 +84,7 @@ func (s *entropySite) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 	}
 	site := &s.group.sites[s.id]
 	site.updates = 0
-	env = s.group.ear.listen(env, s)
+	env = s.group.ear.wrapEnv(env, s)
 	switch m := msg.(type) {
 	case gossip.EntropyPut:
 		seen := site.seen
@@ -110,7 +110,7 @@ func (s *entropySite) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 func (s *entropySite) hear(to sim.NodeID, msg sim.Message) {
 	switch m := msg.(type) {
 	case gossip.EntropyAnswer:
-		s.group.ear.note(to, m)
+		s.group.ear.recordSend(to, m)
 	case interface{ Tells() []gossip.EntropyEntry }:
 		s.hasWhatItTells(to, m.Tells())
 	}
@@ -133,13 +133,13 @@ func (s *entropySite) hasWhatItTells(to sim.NodeID, entries []gossip.EntropyEntr
 // Timeout is part of sim.Node: a period is over.
 func (s *entropySite) Timeout(env sim.Env, t sim.Timer) {
 	s.group.sites[s.id].updates = 0
-	env = s.group.ear.listen(env, s)
+	env = s.group.ear.wrapEnv(env, s)
 	if s.periods++; !s.booted && s.periods%lookEach != 0 {
 		s.EntropySite.Timeout(env, t)
 		return
 	}
 	s.hasWhatItTold()
-	before, slept := env.Now(), s.asleep()
+	before, slept := env.Now(), s.dormantKeys()
 	s.EntropySite.Timeout(env, t)
 	s.hasAged(before, env.Now(), slept)
 	s.addsUp()
@@ -219,11 +219,11 @@ func (s *entropySite) hasAnswered(client sim.NodeID, id uint64, key string) {
 	if e, _, ok := s.Look(key); ok {
 		a.Value, a.Found, a.Stamp = e.Value, !e.Dead, e.Stamp
 	}
-	s.group.ear.compare(s.group.answered, word[gossip.EntropyAnswer]{client, a})
+	s.group.ear.checkSends(s.group.answered, word[gossip.EntropyAnswer]{client, a})
 }
 
-// store takes note of what a site has on its disk from now on.
-func (g *entropyGroup) store(id sim.NodeID, stamp gossip.EntropyStamp) {
+// recordStored takes note of what a site has on its disk from now on.
+func (g *entropyGroup) recordStored(id sim.NodeID, stamp gossip.EntropyStamp) {
 	site := &g.sites[id]
 	if site.seen.Before(stamp) {
 		site.seen = stamp
@@ -236,8 +236,8 @@ func (g *entropyGroup) store(id sim.NodeID, stamp gossip.EntropyStamp) {
 	g.once.Check(site.updates >= 0, func() string { return fmt.Sprintf("%v makes an update (%v) that no client is requesting", id, stamp) })
 }
 
-// asleep are the keys whose certificates are dormant, a bit each.
-func (s *entropySite) asleep() (set uint64) {
+// dormantKeys are the keys whose certificates are dormant, a bit each.
+func (s *entropySite) dormantKeys() (set uint64) {
 	for i, key := range s.group.keys {
 		if _, dormant, _ := s.Look(key); dormant {
 			set |= 1 << (i % 64)

@@ -33,8 +33,8 @@ func hearsWhatCameOfIt(s *checkers.Set) *checkers.Property {
 	return s.Always("who asks hears what came of it")
 }
 
-// listen returns the Env of the next input, which somebody hears.
-func (e *ear[W]) listen(env sim.Env, by hearer) sim.Env {
+// wrapEnv returns the Env of the next input, which somebody hears.
+func (e *ear[W]) wrapEnv(env sim.Env, by hearer) sim.Env {
 	e.Env, e.hearer, e.said = env, by, e.said[:0]
 	return e
 }
@@ -45,10 +45,10 @@ func (e *ear[W]) Send(to sim.NodeID, msg sim.Message) {
 	e.Env.Send(to, msg)
 }
 
-func (e *ear[W]) note(to sim.NodeID, says W) { e.said = append(e.said, word[W]{to, says}) }
+func (e *ear[W]) recordSend(to sim.NodeID, says W) { e.said = append(e.said, word[W]{to, says}) }
 
-// compare checks that the node has said what is due, in any order, and no more.
-func (e *ear[W]) compare(p *checkers.Property, due ...word[W]) {
+// checkSends checks that the node has said what is due, in any order, and no more.
+func (e *ear[W]) checkSends(p *checkers.Property, due ...word[W]) {
 	for _, w := range due {
 		i := slices.Index(e.said, w)
 		if i < 0 {

@@ -212,14 +212,14 @@ func watchRumor(r *harness.Run, c *gossip.RumorConfig, known *interests) {
 				return
 			}
 			invented.Hold()
-			if known.of(me, f.Update.ID) != nil {
+			if known.interestIn(me, f.Update.ID) != nil {
 				once.Violatef("%v learns rumor %d a second time, from %v", s.Node, f.Update.ID, f.From)
 				return
 			}
 			once.Hold()
-			known.learn(me, f.Update.ID, f.Hot)
+			known.recordLearned(me, f.Update.ID, f.Hot)
 			learned[f.Update.ID]++
-			if was := known.lost(s.Node, f.Update.ID); was != nil {
+			if was := known.interestAtCrash(s.Node, f.Update.ID); was != nil {
 				again()
 				if was.hot {
 					cut()
@@ -238,17 +238,17 @@ func watchRumor(r *harness.Run, c *gossip.RumorConfig, known *interests) {
 			if c.Blind {
 				return
 			}
-			i := known.of(me, f.ID)
+			i := known.interestIn(me, f.ID)
 			if !f.Known && i.vain > 0 && !c.Coin {
 				warmed.Hold()
 			}
-			i.contact(f.Known)
+			i.countContact(f.Known)
 		case gossip.RumorPassed:
 			if c.Blind {
-				known.of(me, f.ID).contact(true)
+				known.interestIn(me, f.ID).countContact(true)
 			}
 		case gossip.RumorCold:
-			i := known.of(me, f.ID)
+			i := known.interestIn(me, f.ID)
 			if i == nil || !i.hot {
 				cold.Violatef("%v loses interest in rumor %d, which it was not spreading", s.Node, f.ID)
 				return

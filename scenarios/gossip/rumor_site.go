@@ -55,13 +55,13 @@ func (s *rumorSite) knowsOf(u *gossip.Update) {
 // Timeout is part of sim.Node.
 func (s *rumorSite) Timeout(env sim.Env, t sim.Timer) {
 	if t.Name == "cycle" && s.checks.stops != nil {
-		s.stops()
+		s.checkLastCycle()
 	}
 	s.Rumor.Timeout(env, t)
 }
 
-// stops checks what the last cycle has come to, which the site has told by now, and counts the one that is over.
-func (s *rumorSite) stops() {
+// checkLastCycle checks what the last cycle has come to, which the site has told by now, and counts the one that is over.
+func (s *rumorSite) checkLastCycle() {
 	if s.Known() == 0 { // what is known of its interests is of an earlier life
 		return
 	}
@@ -75,7 +75,7 @@ func (s *rumorSite) stops() {
 			return
 		}
 		s.checks.stops.Hold()
-		n.review()
+		n.countCycle()
 	}
 }
 
@@ -96,8 +96,8 @@ func newInterests(nodes int) *interests {
 	return &interests{make([]uint32, nodes+1), make([][]interest, nodes+1), make([][]interest, nodes+1)}
 }
 
-// of is a site's interest in a rumor; nil if it has not learned it in this life.
-func (k *interests) of(me life, rumor uint64) *interest {
+// interestIn is a site's interest in a rumor; nil if it has not learned it in this life.
+func (k *interests) interestIn(me life, rumor uint64) *interest {
 	if k.lives[me.node] != me.number {
 		return nil
 	}
@@ -109,15 +109,15 @@ func (k *interests) of(me life, rumor uint64) *interest {
 	return nil
 }
 
-func (k *interests) learn(me life, rumor uint64, hot bool) {
+func (k *interests) recordLearned(me life, rumor uint64, hot bool) {
 	if k.lives[me.node] != me.number {
 		k.lives[me.node], k.taken[me.node], k.sites[me.node] = me.number, k.sites[me.node], nil
 	}
 	k.sites[me.node] = append(k.sites[me.node], interest{rumor: rumor, hot: hot})
 }
 
-// lost is a site's interest in a rumor as it was when a crash took it; nil if the site did not know it.
-func (k *interests) lost(site sim.NodeID, rumor uint64) *interest {
+// interestAtCrash is a site's interest in a rumor as it was when a crash took it; nil if the site did not know it.
+func (k *interests) interestAtCrash(site sim.NodeID, rumor uint64) *interest {
 	for i := range k.taken[site] {
 		if n := &k.taken[site][i]; n.rumor == rumor {
 			return n
@@ -136,8 +136,8 @@ type interest struct {
 	cycles           int32 // in a row, of those that had contacts, whose contacts were all in vain
 }
 
-// contact counts one: those in vain up to one that was not (Demers et al. 1987, section 1.4).
-func (i *interest) contact(vain bool) {
+// countContact counts one: those in vain up to one that was not (Demers et al. 1987, section 1.4).
+func (i *interest) countContact(vain bool) {
 	if vain {
 		i.vain++
 		i.needless = true
@@ -147,8 +147,8 @@ func (i *interest) contact(vain bool) {
 	}
 }
 
-// review counts the cycle that is over.
-func (i *interest) review() {
+// countCycle counts the cycle that is over.
+func (i *interest) countCycle() {
 	switch {
 	case i.needed:
 		i.cycles = 0

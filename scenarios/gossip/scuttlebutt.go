@@ -194,7 +194,7 @@ func (g *scuttlebutt) watch() {
 				g.told[s.Node][f.Key] = max(g.told[s.Node][f.Key], f.Version)
 				if f.Version > g.max[s.Node][s.Node] {
 					g.max[s.Node][s.Node] = f.Version
-					r.World.Node(s.Node).(*scuttleSite).makes(f.Version)
+					r.World.Node(s.Node).(*scuttleSite).recordUpdate(f.Version)
 				}
 			} else {
 				r.Contents.Add("deltas learned", 1)

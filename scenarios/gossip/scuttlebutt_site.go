@@ -72,18 +72,18 @@ func (s *scuttleSite) Start(env sim.Env) {
 
 // Receive is part of sim.Node.
 func (s *scuttleSite) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
-	s.begin(env)
+	s.checkLastInput(env)
 	switch m := msg.(type) {
 	case gossip.ScuttlePut:
 		s.asked++
 		s.latest[m.Key] = m.Value
 		s.puts = append(s.puts, scuttlePut{from, m, s.Look(s.id, m.Key).Version})
-		s.ScuttleSite.Receive(s.group.ear.listen(env, s), from, msg)
+		s.ScuttleSite.Receive(s.group.ear.wrapEnv(env, s), from, msg)
 		s.hasAnsweredPuts()
 	case gossip.ScuttleGet:
-		s.ScuttleSite.Receive(s.group.ear.listen(env, s), from, msg)
+		s.ScuttleSite.Receive(s.group.ear.wrapEnv(env, s), from, msg)
 		if !s.Halted() {
-			s.group.ear.compare(s.group.sites.answered, word[sim.Message]{from, gossip.ScuttleGot{ID: m.ID, ScuttleDelta: s.Look(m.Owner, m.Key)}})
+			s.group.ear.checkSends(s.group.sites.answered, word[sim.Message]{from, gossip.ScuttleGot{ID: m.ID, ScuttleDelta: s.Look(m.Owner, m.Key)}})
 		}
 	default:
 		s.ScuttleSite.Receive(env, from, msg)
@@ -95,7 +95,7 @@ func (s *scuttleSite) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 func (s *scuttleSite) hear(to sim.NodeID, msg sim.Message) {
 	switch msg.(type) {
 	case gossip.ScuttleDone, gossip.ScuttleGot:
-		s.group.ear.note(to, msg)
+		s.group.ear.recordSend(to, msg)
 	}
 }
 
@@ -126,19 +126,19 @@ func (s *scuttleSite) hasAnsweredPuts() {
 		s.group.sites.answered.Violatef("%v has unapplied updates for %d keys, but holds %d back", s.id, keys, s.Waiting())
 		return
 	}
-	s.group.ear.compare(s.group.sites.answered, due...)
+	s.group.ear.checkSends(s.group.sites.answered, due...)
 }
 
 // Timeout is part of sim.Node.
 func (s *scuttleSite) Timeout(env sim.Env, t sim.Timer) {
-	s.begin(env)
-	s.ScuttleSite.Timeout(s.group.ear.listen(env, s), t)
+	s.checkLastInput(env)
+	s.ScuttleSite.Timeout(s.group.ear.wrapEnv(env, s), t)
 	s.hasAnsweredPuts()
 	s.last.ended = env.Elapsed()
 }
 
-// begin looks at what the last input has come to: all that the site had to tell has left it by now.
-func (s *scuttleSite) begin(env sim.Env) {
+// checkLastInput looks at what the last input has come to: all that the site had to tell has left it by now.
+func (s *scuttleSite) checkLastInput(env sim.Env) {
 	if s.booted {
 		s.booted = false
 		s.hasKept()
@@ -163,8 +163,8 @@ func (s *scuttleSite) hasKept() {
 	}
 }
 
-// makes tells that the site has made an update in this life.
-func (s *scuttleSite) makes(version uint64) {
+// recordUpdate tells that the site has made an update in this life.
+func (s *scuttleSite) recordUpdate(version uint64) {
 	s.made++
 	s.last.updates++
 	s.group.sites.once.Check(s.made <= s.asked, func() string {

@@ -183,7 +183,7 @@ func watchSwim(r *harness.Run, c gossip.SwimConfig) *swimWatch {
 	takes := func(observer, member sim.NodeID, dead bool) {
 		standing := check.Standing(observer, member)
 		if !dead && (standing == checkers.Unheard || standing == checkers.Dead) {
-			r.World.Node(observer).(*swimMember).returns(member)
+			r.World.Node(observer).(*swimMember).recordReturn(member)
 		}
 		switch was := standing == checkers.Dead; {
 		case dead && !was:
@@ -265,7 +265,7 @@ func watchSwim(r *harness.Run, c gossip.SwimConfig) *swimWatch {
 			rescued.Hold()
 		case gossip.SwimNacked:
 			nacked.Hold()
-			r.World.Node(s.Node).(*swimMember).counts(f.Member)
+			r.World.Node(s.Node).(*swimMember).checkNack(f.Member)
 		case gossip.SwimHealth:
 			if f.Score > scores[s.Node] {
 				unwell.Hold()

@@ -23,9 +23,9 @@ type swimWord struct {
 
 // pingFor hands the member the request to ping for another.
 func (m *swimMember) pingFor(env sim.Env, origin sim.NodeID, msg *gossip.SwimPingReq) {
-	m.Swim.Receive(m.group.ear.listen(env, m), origin, msg)
+	m.Swim.Receive(m.group.ear.wrapEnv(env, m), origin, msg)
 	if !m.Halted() {
-		m.group.ear.compare(m.group.members.errand, word[swimWord]{msg.Target, swimWord{Says: "ping"}})
+		m.group.ear.checkSends(m.group.members.errand, word[swimWord]{msg.Target, swimWord{Says: "ping"}})
 		m.errands = append(m.errands, swimErrand{m.pinged, origin, msg.Seq})
 	}
 }
@@ -37,15 +37,15 @@ func (m *swimMember) endErrand(ping uint64, says string) {
 	}
 	i := slices.IndexFunc(m.errands, func(e swimErrand) bool { return e.ping == ping })
 	if i < 0 {
-		m.group.ear.compare(m.group.members.errand)
+		m.group.ear.checkSends(m.group.members.errand)
 		return
 	}
 	e := m.errands[i]
 	m.errands = slices.Delete(m.errands, i, i+1)
 	if says == "ack" || m.group.c.Lifeguard.Health > 0 {
-		m.group.ear.compare(m.group.members.errand, word[swimWord]{e.origin, swimWord{says, e.asked}})
+		m.group.ear.checkSends(m.group.members.errand, word[swimWord]{e.origin, swimWord{says, e.asked}})
 	} else {
-		m.group.ear.compare(m.group.members.errand)
+		m.group.ear.checkSends(m.group.members.errand)
 	}
 }
 
@@ -54,10 +54,10 @@ func (m *swimMember) hear(to sim.NodeID, msg sim.Message) {
 	switch msg := msg.(type) {
 	case *gossip.SwimPing:
 		m.pinged = msg.Seq
-		m.group.ear.note(to, swimWord{Says: "ping"})
+		m.group.ear.recordSend(to, swimWord{Says: "ping"})
 	case *gossip.SwimAck:
-		m.group.ear.note(to, swimWord{"ack", msg.Seq})
+		m.group.ear.recordSend(to, swimWord{"ack", msg.Seq})
 	case *gossip.SwimNack:
-		m.group.ear.note(to, swimWord{"nack", msg.Seq})
+		m.group.ear.recordSend(to, swimWord{"nack", msg.Seq})
 	}
 }

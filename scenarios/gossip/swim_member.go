@@ -76,7 +76,7 @@ func (m *swimMember) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 			m.answered = true
 			m.Swim.Receive(env, from, msg)
 		} else {
-			m.Swim.Receive(m.group.ear.listen(env, m), from, msg)
+			m.Swim.Receive(m.group.ear.wrapEnv(env, m), from, msg)
 			m.endErrand(msg.Seq, "ack")
 		}
 	case *gossip.SwimPingReq:
@@ -93,7 +93,7 @@ func (m *swimMember) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 	}
 	m.hasTaken(updates)
 	if m.Incarnation() > incarnation {
-		m.spreads(m.id)
+		m.checkDissemination(m.id)
 	}
 }
 
@@ -109,9 +109,9 @@ func (m *swimMember) Timeout(env sim.Env, t sim.Timer) {
 	switch t.Name {
 	case "suspicion":
 		m.Swim.Timeout(env, t)
-		m.spreads(sim.NodeID(t.Key))
+		m.checkDissemination(sim.NodeID(t.Key))
 	case "relay":
-		m.Swim.Timeout(m.group.ear.listen(env, m), t)
+		m.Swim.Timeout(m.group.ear.wrapEnv(env, m), t)
 		m.endErrand(t.Key, "nack")
 	default:
 		m.Swim.Timeout(env, t)
@@ -127,7 +127,7 @@ func (m *swimMember) endPeriod(env sim.Env, t sim.Timer) {
 	before, health := m.State(target), m.Health()
 	m.Swim.Timeout(env, t)
 	if !m.Halted() {
-		m.feels(target, health)
+		m.checkLocalHealth(target, health)
 		m.hasJudged(target, before)
 		m.goesRound()
 	}
@@ -183,9 +183,9 @@ func (m *swimMember) hasJudged(target sim.NodeID, before gossip.SwimState) {
 	m.group.members.judged.Hold()
 }
 
-// feels checks that an answered probe is good news of the member's own health, and one without an answer is none (Lifeguard,
+// checkLocalHealth checks that an answered probe is good news of the member's own health, and one without an answer is none (Lifeguard,
 // section IV.A).
-func (m *swimMember) feels(target sim.NodeID, before int) {
+func (m *swimMember) checkLocalHealth(target sim.NodeID, before int) {
 	if target == sim.Nobody {
 		return
 	}
@@ -197,16 +197,16 @@ func (m *swimMember) feels(target sim.NodeID, before int) {
 	m.group.members.health.Hold()
 }
 
-// counts tells that the member counts a nack.
-func (m *swimMember) counts(target sim.NodeID) {
+// checkNack tells that the member counts a nack.
+func (m *swimMember) checkNack(target sim.NodeID) {
 	m.group.members.nacks.Check(m.nacked, func() string {
 		return fmt.Sprintf("%v counts a nack for its probe of %v, but received none for this ping", m.id, target)
 	})
 }
 
-// spreads checks that the member will tell of what it has just found out: a death, or that it lives on itself. It may have told
+// checkDissemination checks that the member will tell of what it has just found out: a death, or that it lives on itself. It may have told
 // that already, in its answer to whoever said otherwise; then it does so again, unless it knows so few that once is enough.
-func (m *swimMember) spreads(id sim.NodeID) {
+func (m *swimMember) checkDissemination(id sim.NodeID) {
 	if m.Halted() || id == m.id && m.group.c.Retransmit < 2 {
 		return
 	}
@@ -235,5 +235,5 @@ func (m *swimMember) goesRound() {
 	m.group.members.round.Hold()
 }
 
-// returns tells that somebody is there to be probed who was not before.
-func (m *swimMember) returns(id sim.NodeID) { m.probed[id] = m.periods }
+// recordReturn tells that somebody is there to be probed who was not before.
+func (m *swimMember) recordReturn(id sim.NodeID) { m.probed[id] = m.periods }

@@ -53,7 +53,7 @@ type holder struct {
 
 const updates = 3 // of a number, while its lock is held
 
-func (h *holder) work(number int, ops []nemesis.Op) {
+func (h *holder) runOps(number int, ops []nemesis.Op) {
 	id, booted := h.p.ID(), h.p.Elapsed()
 	h.watch.clients[id], h.watch.holds[id] = h.client, 0
 	for _, op := range ops {
@@ -65,41 +65,41 @@ func (h *holder) work(number int, ops []nemesis.Op) {
 			break
 		}
 		if op.Kind == "look" {
-			h.look(op.Key)
+			h.queryHolder(op.Key)
 		} else {
-			h.update(op.Key, kit.Millis(op.Arg))
+			h.updateUnderLock(op.Key, kit.Millis(op.Arg))
 		}
 	}
 	for i := range int(h.run.Scenario.Tail/time.Second) - 3 {
 		h.client.Sleep(h.run.Plan.Duration + time.Duration(i)*time.Second)
-		h.update(h.run.Scenario.Space.Keys[number%len(h.run.Scenario.Space.Keys)], 0)
+		h.updateUnderLock(h.run.Scenario.Space.Keys[number%len(h.run.Scenario.Space.Keys)], 0)
 	}
 	h.closeSession()
 }
 
 func (h *holder) closeSession() {
 	h.watch.queues.closing[h.client.Session()] = true
-	h.client.Close(h.end())
+	h.client.Close(h.deadline())
 }
 
-// end is until when the client waits for what begins now. In the quiet tail it gives up nothing.
-func (h *holder) end() time.Duration {
+// deadline is until when the client waits for what begins now. In the quiet tail it gives up nothing.
+func (h *holder) deadline() time.Duration {
 	if h.run.World.Now() >= h.run.QuietFrom() {
 		return math.MaxInt64
 	}
 	return h.p.Elapsed() + h.limits.Patience
 }
 
-// update holds a lock, and adds to the number that it guards.
-func (h *holder) update(lock string, thought time.Duration) {
-	generation, ok := h.acquire(lock)
+// updateUnderLock holds a lock, and adds to the number that it guards.
+func (h *holder) updateUnderLock(lock string, thought time.Duration) {
+	generation, ok := h.acquireLock(lock)
 	if !ok {
 		h.closeSession()
 		return
 	}
 	h.watch.holds[h.p.ID()] = generation
 	for i := range updates {
-		value, ok := h.access(read{lock, generation}, func(end time.Duration) (uint64, error) { return h.client.Read(lock, generation, end) })
+		value, ok := h.accessStore(read{lock, generation}, func(end time.Duration) (uint64, error) { return h.client.Read(lock, generation, end) })
 		if !ok {
 			break
 		}
@@ -110,27 +110,27 @@ func (h *holder) update(lock string, thought time.Duration) {
 		if h.setup.leases && h.client.Leased() > h.p.Elapsed() {
 			h.p.Op(recall{lock}).OK(value)
 		}
-		if !h.write(lock, generation, value+1) {
+		if !h.writeValue(lock, generation, value+1) {
 			break
 		}
 	}
 	h.watch.holds[h.p.ID()] = 0
 	h.watch.released[generation] = true
-	if errors.Is(h.client.Unlock(lock, generation, h.end()), lease.ErrUnsure) {
+	if errors.Is(h.client.Unlock(lock, generation, h.deadline()), lease.ErrUnsure) {
 		h.closeSession()
 		return
 	}
 	h.watch.queues.checkReleased(h.p.ID(), lock, generation)
 }
 
-// write puts a number there. It is false if the client cannot go on.
-func (h *holder) write(lock string, generation, value uint64) bool {
+// writeValue puts a number there. It is false if the client cannot go on.
+func (h *holder) writeValue(lock string, generation, value uint64) bool {
 	roundTrip := 2 * h.run.Plan.ClientLink.Slowest()
 	if h.setup.checks && h.client.Leased() <= h.p.Elapsed()+roundTrip {
 		return false
 	}
 	h.strikes.beforeWrite(lock, h.p.ID())
-	_, ok := h.access(write{lock, generation, value}, func(end time.Duration) (uint64, error) {
+	_, ok := h.accessStore(write{lock, generation, value}, func(end time.Duration) (uint64, error) {
 		if h.setup.checks {
 			end = min(end, h.client.Leased())
 		}
@@ -139,9 +139,9 @@ func (h *holder) write(lock string, generation, value uint64) bool {
 	return ok
 }
 
-// acquire waits for a lock, in one session after the other if it must.
-func (h *holder) acquire(lock string) (generation uint64, ok bool) {
-	end, operation := h.end(), h.p.Op(acquire{lock})
+// acquireLock waits for a lock, in one session after the other if it must.
+func (h *holder) acquireLock(lock string) (generation uint64, ok bool) {
+	end, operation := h.deadline(), h.p.Op(acquire{lock})
 	checkHolder := h.watch.queues.expectHolder(h.p.ID(), lock)
 	for {
 		err := h.client.Open(end)
@@ -161,11 +161,11 @@ func (h *holder) acquire(lock string) (generation uint64, ok bool) {
 	}
 }
 
-// look asks who holds a lock.
-func (h *holder) look(lock string) {
+// queryHolder asks who holds a lock.
+func (h *holder) queryHolder(lock string) {
 	operation := h.p.Op(look{lock})
 	checkHolder := h.watch.queues.expectHolder(h.p.ID(), lock)
-	if session, generation, err := h.client.Leader(lock, h.end()); err == nil {
+	if session, generation, err := h.client.Leader(lock, h.deadline()); err == nil {
 		operation.OK(generation)
 		checkHolder(holding{session, generation})
 	} else {
@@ -173,10 +173,10 @@ func (h *holder) look(lock string) {
 	}
 }
 
-// access is one operation on the store. It is false if the client cannot go on.
-func (h *holder) access(input any, do func(end time.Duration) (uint64, error)) (uint64, bool) {
+// accessStore is one operation on the store. It is false if the client cannot go on.
+func (h *holder) accessStore(input any, do func(end time.Duration) (uint64, error)) (uint64, bool) {
 	operation := h.p.Op(input)
-	value, err := do(h.end())
+	value, err := do(h.deadline())
 	switch {
 	case err == nil:
 		operation.OK(value)

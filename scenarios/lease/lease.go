@@ -26,21 +26,21 @@ func Scenarios() []*harness.Scenario {
 }
 
 var (
-	fenced = scenario("lease/fenced",
+	fenced = newScenario("lease/fenced",
 		"Paused lock holders resume after losing the lock. The store fences them off, so no update is lost.", setup{fences: true})
 
-	election = withinLeases(scenario("lease/election",
+	election = withinLeases(newScenario("lease/election",
 		"Leaders serve reads from memory while their lease lasts. Clock drift stays within the lease's margin.", setup{fences: true, leases: true}))
 
-	unfenced = causedByOps(scenario("lease/unfenced",
+	unfenced = causedByOps(newScenario("lease/unfenced",
 		"A demonstration: a store without fencing tokens accepts a write from a paused former lock holder.", setup{}),
 		`always "no update is lost"`, "pause", "oversleep")
 
-	checked = causedByOps(scenario("lease/checked",
+	checked = causedByOps(newScenario("lease/checked",
 		"A demonstration: a lock holder checks its lease, is paused, and writes after the lease has expired.", setup{checks: true}),
 		`always "no update is lost"`, "pause", "oversleep", "stall")
 
-	drifting = causedByOps(scenario("lease/drift",
+	drifting = causedByOps(newScenario("lease/drift",
 		"A demonstration: a leader with a slow clock still relies on its lease after a new leader is elected.", setup{fences: true, leases: true, drift: 60}),
 		`always "a session lasts for as long as its client counts on it"`, "drift", "cut")
 )
@@ -53,7 +53,7 @@ type setup struct {
 	drift  int  // of clients' clocks, in percent at most, to either side; 0: 10
 }
 
-func scenario(name, doc string, c setup) *harness.Scenario {
+func newScenario(name, doc string, c setup) *harness.Scenario {
 	s := group.Service{Protocol: members}.Scenario(name, doc,
 		nemesis.OpKind{Kind: "update", Weight: 24, Key: true, Arg: kit.UpTo(300)}, // with so long a thought between reading and writing
 		nemesis.OpKind{Kind: "look", Weight: 4, Key: true},
@@ -79,7 +79,7 @@ func scenario(name, doc string, c setup) *harness.Scenario {
 		}))
 	}
 	s.Words = withLockWords(s.Words)
-	s.Build = func(r *harness.Run) { build(r, c) }
+	s.Build = func(r *harness.Run) { buildCluster(r, c) }
 	s.Linear = guardedNumber
 	return s
 }
@@ -118,8 +118,8 @@ var members = group.Protocol{Most: raft.MaxMembers, Node: func(o group.Options) 
 	})
 }}
 
-// build adds the service, its clients, and the store, in this order.
-func build(r *harness.Run, c setup) {
+// buildCluster adds the service, its clients, and the store, in this order.
+func buildCluster(r *harness.Run, c setup) {
 	limits := group.LimitsOf(r.Plan)
 	d := sim.NewStream(r.Plan.Seed, "lease config")
 	config := lease.ClientConfig{
@@ -132,7 +132,7 @@ func build(r *harness.Run, c setup) {
 	g := group.New(r, members)
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) {
 		h := &holder{run: r, watch: w, strikes: s, p: p, limits: limits, client: lease.NewClient(p, config), setup: c}
-		h.work(number, ops)
+		h.runOps(number, ops)
 	})
 	r.AddBystander(func(sim.NodeID) sim.Node { return lease.NewStore(c.fences) })
 	if r.Scenario.Anomaly == "" {
@@ -140,7 +140,7 @@ func build(r *harness.Run, c setup) {
 	} else { // nothing happens to servers, so the first leader stays
 		r.Checks.Always("a leader has all entries committed in earlier terms").Waive()
 	}
-	s.schedule()
+	s.scheduleFaults()
 	g.FollowOne()
 	g.Answer(idle)
 	g.ShareLog()

@@ -36,8 +36,8 @@ func newQueues(checks *checkers.Set, ended map[lease.Session]bool) *queues {
 	}
 }
 
-// apply takes in a change when the first member states it.
-func (q *queues) apply(change sim.Fact) {
+// applyChange takes in a change when the first member states it.
+func (q *queues) applyChange(change sim.Fact) {
 	switch f := change.(type) {
 	case lease.Opened:
 		q.checkSettled()

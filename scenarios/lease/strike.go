@@ -25,35 +25,35 @@ type strikes struct {
 	reboot time.Duration     // the store reboots for so long before one of them wakes up; 0: it does not
 }
 
-func (s *strikes) schedule() {
+func (s *strikes) scheduleFaults() {
 	for _, op := range s.run.Plan.Ops {
-		s.run.World.At(clock.Time(op.At), func() { s.strike(op, s.run.Plan.ClientNode(op.Client)) })
+		s.run.World.At(clock.Time(op.At), func() { s.injectFault(op, s.run.Plan.ClientNode(op.Client)) })
 	}
 	s.run.World.At(s.run.QuietFrom(), func() {
 		for i := range s.run.Plan.Clients {
-			drift(s.run, s.run.Plan.ClientNode(i+1), 0)
+			driftClock(s.run, s.run.Plan.ClientNode(i+1), 0)
 		}
 	})
 }
 
-func (s *strikes) strike(op nemesis.Op, client sim.NodeID) {
+func (s *strikes) injectFault(op nemesis.Op, client sim.NodeID) {
 	end := min(clock.Time(op.At+s.ttl*time.Duration(kit.Number(op.Arg))/100), s.run.QuietFrom()) // of pauses and cuts
 	switch op.Kind {
 	case "pause":
-		s.run.World.At(end, s.pause(cmp.Or(s.watch.atWork(op.Key), client)))
+		s.run.World.At(end, s.pauseClient(cmp.Or(s.watch.atWork(op.Key), client)))
 	case "oversleep":
 		if holder := s.watch.atWork(op.Key); holder != sim.Nobody && s.asleep[op.Key] == nil {
-			s.asleep[op.Key] = s.pause(holder)
+			s.asleep[op.Key] = s.pauseClient(holder)
 			s.run.World.At(s.run.QuietFrom(), func() { s.takeOver(op.Key) })
 		}
 	case "stall":
 		s.stalls[op.Key] = true
 	case "cut":
-		cut(s.run, cmp.Or(s.watch.atWork(op.Key), client), end)
+		isolateClient(s.run, cmp.Or(s.watch.atWork(op.Key), client), end)
 	case "crash":
 		s.run.CrashFor(client, op.At, kit.Millis(op.Arg))
 	case "drift":
-		drift(s.run, client, kit.Number(op.Arg))
+		driftClock(s.run, client, kit.Number(op.Arg))
 	case "reboot":
 		if len(s.asleep) > 0 {
 			s.reboot = kit.Millis(op.Arg)
@@ -88,8 +88,8 @@ func (s *strikes) beforeWrite(lock string, client sim.NodeID) {
 	}
 }
 
-// pause pauses a client. What it returns wakes that up again, and looks what it wakes up to.
-func (s *strikes) pause(client sim.NodeID) (wake func()) {
+// pauseClient pauses a client. What it returns wakes that up again, and looks what it wakes up to.
+func (s *strikes) pauseClient(client sim.NodeID) (wake func()) {
 	held := s.watch.holds[client]
 	if !s.run.World.Pause(client) {
 		return func() {}
@@ -106,8 +106,8 @@ type told string
 
 func (t told) String() string { return string(t) }
 
-// cut keeps a client from the service, but not from the store.
-func cut(r *harness.Run, client sim.NodeID, end clock.Time) {
+// isolateClient keeps a client from the service, but not from the store.
+func isolateClient(r *harness.Run, client sim.NodeID, end clock.Time) {
 	links := netsim.Between([]sim.NodeID{client}, r.Servers())
 	r.World.Fault(told(fmt.Sprintf("Cut{%s}", links)))
 	heal := r.Net.Cut(links)
@@ -117,7 +117,7 @@ func cut(r *harness.Run, client sim.NodeID, end clock.Time) {
 	})
 }
 
-func drift(r *harness.Run, client sim.NodeID, percent int) {
+func driftClock(r *harness.Run, client sim.NodeID, percent int) {
 	r.World.Fault(told(fmt.Sprintf("ClockDrift{%s %+d%%}", client, percent)))
 	r.World.Clock(client, func(s *clock.Skew, now clock.Time) { s.SetDrift(now, int64(percent)*10_000) })
 }

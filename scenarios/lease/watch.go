@@ -50,26 +50,26 @@ func watchLocks(r *harness.Run, c setup) *watch {
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {
 		case lease.Opened:
-			w.change(s.Node, f.N, f)
+			w.recordChange(s.Node, f.N, f)
 		case lease.Ended:
-			w.change(s.Node, f.N, f)
+			w.recordChange(s.Node, f.N, f)
 		case lease.Queued:
-			w.change(s.Node, f.N, f)
+			w.recordChange(s.Node, f.N, f)
 		case lease.Granted:
-			w.change(s.Node, f.N, f)
+			w.recordChange(s.Node, f.N, f)
 		case lease.Left:
-			w.change(s.Node, f.N, f)
+			w.recordChange(s.Node, f.N, f)
 		case lease.Written:
-			w.written(f)
+			w.checkWrite(f)
 		case lease.Fenced:
-			w.refused(f)
+			w.checkRejection(f)
 		}
 	})
 	return w
 }
 
-// change takes in a fact of a member: each is news once.
-func (w *watch) change(member sim.NodeID, n uint64, f sim.Fact) {
+// recordChange takes in a fact of a member: each is news once.
+func (w *watch) recordChange(member sim.NodeID, n uint64, f sim.Fact) {
 	next := uint64(len(w.changes)) + 1
 	if n > next || n < next && w.changes[n-1] != f {
 		w.agree.Violatef("%v has %+v as change %d, which differs from the %d changes on other members", member, f, n, next-1)
@@ -80,18 +80,18 @@ func (w *watch) change(member sim.NodeID, n uint64, f sim.Fact) {
 		return
 	}
 	w.changes = append(w.changes, f)
-	w.queues.apply(f)
+	w.queues.applyChange(f)
 	switch f := f.(type) {
 	case lease.Ended:
-		w.end(f)
+		w.checkSessionEnd(f)
 	case lease.Granted:
-		w.grant(f)
+		w.checkGrant(f)
 	case lease.Left:
-		w.leave(f)
+		w.checkLeave(f)
 	}
 }
 
-func (w *watch) end(f lease.Ended) {
+func (w *watch) checkSessionEnd(f lease.Ended) {
 	w.ended[f.Session] = true
 	for i := range w.run.Plan.Clients {
 		id := w.run.Plan.ClientNode(i + 1)
@@ -111,7 +111,7 @@ func (w *watch) end(f lease.Ended) {
 	}
 }
 
-func (w *watch) grant(f lease.Granted) {
+func (w *watch) checkGrant(f lease.Granted) {
 	if holder := w.holder[f.Lock]; holder != 0 {
 		w.alone.Violatef("%v acquires %s with generation %d while generation %d holds it", f.Session, f.Lock, f.Generation, holder)
 		return
@@ -125,7 +125,7 @@ func (w *watch) grant(f lease.Granted) {
 	w.holder[f.Lock], w.latest[f.Lock] = f.Generation, f.Generation
 }
 
-func (w *watch) leave(f lease.Left) {
+func (w *watch) checkLeave(f lease.Left) {
 	if !w.released[f.Generation] && !w.ended[f.Session] {
 		w.keep.Violatef("%v has lost its place %d in the queue for %s", f.Session, f.Generation, f.Lock)
 		return
@@ -137,8 +137,8 @@ func (w *watch) leave(f lease.Left) {
 	}
 }
 
-// written checks a number that is counted up by one holder after the other: what it was is what its holder has read.
-func (w *watch) written(f lease.Written) {
+// checkWrite checks a number that is counted up by one holder after the other: what it was is what its holder has read.
+func (w *watch) checkWrite(f lease.Written) {
 	if f.Value != f.Was+1 {
 		w.kept.Violatef("the holder of generation %d sets %s to %d, but its current value is %d", f.Generation, f.Key, f.Value, f.Was)
 		return
@@ -146,7 +146,7 @@ func (w *watch) written(f lease.Written) {
 	w.kept.Hold()
 }
 
-func (w *watch) refused(f lease.Fenced) {
+func (w *watch) checkRejection(f lease.Fenced) {
 	w.fenced.Hold()
 	if w.over == nil {
 		return

@@ -36,7 +36,7 @@ var onAssets = &harness.Scenario{
 			return op.Kind != "publish" || assetOf(op).Check() == nil
 		})
 	},
-	Floors: floors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "assets published", Least: 100}, harness.Floor{Count: "pages refreshed", Least: 100}),
+	Floors: commonFloors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "assets published", Least: 100}, harness.Floor{Count: "pages refreshed", Least: 100}),
 }
 
 // assetSpace has a broker; what is left are sites, of which the later ones begin from scratch while everything runs.
@@ -105,10 +105,10 @@ type newspaper struct {
 
 func buildAssets(r *harness.Run) {
 	d := sim.NewStream(r.Plan.Seed, "assets config")
-	cluster := spread(1, 1)
+	cluster := spreadPartitions(1, 1)
 	n := &newspaper{
 		run:    r,
-		client: hasty(r, cluster, &d),
+		client: hastyClient(r, cluster, &d),
 		assets: map[string]olep.Asset{}, pages: []map[string]string{{}}, maker: map[string]sim.NodeID{},
 		seen: map[sim.NodeID]int{}, shows: map[sim.NodeID]map[string]string{}, causes: checkers.NewCausality[string](r.Checks),
 		first:  r.Checks.Always("what an asset uses is before it in the log"),

@@ -138,7 +138,7 @@ func watchOlep(r *harness.Run, c choice) *logCheck {
 			for i := range k.parts {
 				k.parts[i].log.Restart(s.Node, 1, 1)
 			}
-			k.boots(s.Node)
+			k.recordBoot(s.Node)
 			k.members.since = 0
 		case sim.Scoped:
 			switch f.Inner.(type) {
@@ -156,13 +156,13 @@ func watchOlep(r *harness.Run, c choice) *logCheck {
 		case olep.Truncated:
 			k.truncated(s.Node, f)
 		case olep.Compacted:
-			if k.news(s.Node, f.Partition, machineFact{'C', uint64(f.End), uint64(f.At), uint64(len(f.Dropped))}) && k.compacted(f) {
+			if k.isFirstReport(s.Node, f.Partition, machineFact{'C', uint64(f.End), uint64(f.At), uint64(len(f.Dropped))}) && k.compacted(f) {
 				collected.Hold()
 			}
 		case olep.Assigned:
 			k.assign(s.Node, f)
 		case olep.Expelled:
-			k.members.expelled(s.Node, f)
+			k.members.checkExpulsion(s.Node, f)
 		case olep.Revoked:
 			for i := range k.parts {
 				k.topic.Revoke(s.Node, i)
@@ -174,19 +174,19 @@ func watchOlep(r *harness.Run, c choice) *logCheck {
 			r.Contents.Add("records processed", int64(len(f.Entries)))
 			k.delivered(s.Node, f)
 		case olep.OffsetCommitted:
-			if k.news(s.Node, olep.Coordinator, machineFact{'O', f.Generation, uint64(f.Partition), uint64(f.Offset)}) {
+			if k.isFirstReport(s.Node, olep.Coordinator, machineFact{'O', f.Generation, uint64(f.Partition), uint64(f.Offset)}) {
 				k.commits(f)
 			}
-			k.members.works(s.At)
+			k.members.recordCommand(s.At)
 		case olep.Committed:
 			k.counts.Check(k.parts[f.Partition].committed >= f.Offset, func() string {
 				return fmt.Sprintf("%s was told that offset %d of partition %d is committed, but the committed offset is %d",
 					s.Node, f.Offset, f.Partition, k.parts[f.Partition].committed)
 			})
 		case olep.Rebalanced:
-			if k.news(s.Node, olep.Coordinator, machineFact{'R', f.Generation, uint64(len(f.Members)), uint64(f.Owners[0])}) {
+			if k.isFirstReport(s.Node, olep.Coordinator, machineFact{'R', f.Generation, uint64(len(f.Members)), uint64(f.Owners[0])}) {
 				r.Contents.Add("rebalances", 1)
-				k.members.rebalanced(s.At, f.Members)
+				k.members.recordMembers(s.At, f.Members)
 				if k.rebalanced(f) {
 					inFlight.Hold()
 				}
@@ -215,7 +215,7 @@ func judgedText(r *olep.Record) string {
 func (k *logCheck) appended(id sim.NodeID, f olep.Appended) (fresh int) {
 	part := &k.parts[f.Partition]
 	first := &f.Entries[0]
-	news := k.news(id, f.Partition, machineFact{'A', uint64(first.LSN), uint64(len(f.Entries)), uint64(first.At)})
+	news := k.isFirstReport(id, f.Partition, machineFact{'A', uint64(first.LSN), uint64(len(f.Entries)), uint64(first.At)})
 	for i := range f.Entries {
 		e := &f.Entries[i]
 		part.log.Append(id, uint64(e.LSN), judgedText(&e.Record))
@@ -251,7 +251,7 @@ func size(e *olep.Entry) int { return len(e.Log) + len(e.Key) + len(e.Value) }
 // truncated checks that what is gone was too old or too much.
 func (k *logCheck) truncated(id sim.NodeID, f olep.Truncated) {
 	part, c := &k.parts[f.Partition], k.c.broker.Partition
-	if k.news(id, f.Partition, machineFact{'T', uint64(f.Low), uint64(f.At), 0}) {
+	if k.isFirstReport(id, f.Partition, machineFact{'T', uint64(f.Low), uint64(f.At), 0}) {
 		mark, bytes := part.low, part.bytes
 		for ; mark <= olep.LSN(len(part.entries)); mark++ {
 			e := &part.entries[mark-1]
@@ -540,11 +540,11 @@ func judgeOlep(r *harness.Run) {
 	k := r.State.(*logCheck)
 	k.topic.Quiet()
 	if k.c.broker.Log == nil {
-		k.quiet(k.c.broker.Hosts(olep.Coordinator)[0], olep.Coordinator)
+		k.checkQuiescent(k.c.broker.Hosts(olep.Coordinator)[0], olep.Coordinator)
 	}
 	for i := range k.parts {
 		if k.c.broker.Log == nil {
-			k.quiet(k.c.broker.Hosts(i)[0], i)
+			k.checkQuiescent(k.c.broker.Hosts(i)[0], i)
 			k.parts[i].log.Quiet(k.c.broker.Hosts(i)...)
 		} else {
 			k.parts[i].log.Quiet()

@@ -9,8 +9,8 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// append appends a batch, and notes how that ended. A producer that is not idempotent may append its records again.
-func (k *logCheck) append(p *sim.Proc, w *olep.Producer, again bool, op Op) {
+// appendBatch appends a batch, and notes how that ended. A producer that is not idempotent may append its records again.
+func (k *logCheck) appendBatch(p *sim.Proc, w *olep.Producer, again bool, op Op) {
 	for i := range op.Records {
 		if again || op.Records[i].Tombstone {
 			k.parts[op.Partition].log.MayRepeat(judgedText(&op.Records[i]))
@@ -28,15 +28,15 @@ func (k *logCheck) append(p *sim.Proc, w *olep.Producer, again bool, op Op) {
 		call.Info()
 	default:
 		call.Fail()
-		k.abort(op.Partition, op.Records)
+		k.recordAborted(op.Partition, op.Records)
 		if no := err.(olep.Refusal); no.Why != olep.NotOpen {
 			k.definite.Violatef("%s was rejected: %s", op, no)
 		}
 	}
 }
 
-// abort tells that records are not in a partition, and never will be. A tombstone is like any other of its key.
-func (k *logCheck) abort(partition int, records []olep.Record) {
+// recordAborted tells that records are not in a partition, and never will be. A tombstone is like any other of its key.
+func (k *logCheck) recordAborted(partition int, records []olep.Record) {
 	for i := range records {
 		if !records[i].Tombstone {
 			k.topic.Abort(partition, judgedText(&records[i]))
@@ -44,7 +44,7 @@ func (k *logCheck) abort(partition int, records []olep.Record) {
 	}
 }
 
-func (k *logCheck) read(p *sim.Proc, w *olep.Producer, op Op, filter bool) {
+func (k *logCheck) readRecords(p *sim.Proc, w *olep.Producer, op Op, filter bool) {
 	only := ""
 	if filter {
 		only = "y"
@@ -71,8 +71,8 @@ func (k *logCheck) read(p *sim.Proc, w *olep.Producer, op Op, filter bool) {
 	}
 }
 
-// refuse asks for something that must be refused, and is told why.
-func (k *logCheck) refuse(p *sim.Proc, w *olep.Producer, wrong string, partition, i int) {
+// sendInvalidRequest asks for something that must be refused, and is told why.
+func (k *logCheck) sendInvalidRequest(p *sim.Proc, w *olep.Producer, wrong string, partition, i int) {
 	op := Op{Kind: "refuse " + wrong, Partition: partition}
 	call := p.Op(op)
 	value := fmt.Sprintf("wrong %d.%d", p.ID(), i)
@@ -105,7 +105,7 @@ func (k *logCheck) refuse(p *sim.Proc, w *olep.Producer, wrong string, partition
 	case ok && no.Why == want:
 		call.OK(no)
 		k.definite.Hold()
-		k.abort(partition, records)
+		k.recordAborted(partition, records)
 	case ok && (no.Why == olep.NotLeader || no.Why == olep.NotOpen): // nobody has answered
 		call.Fail()
 	default:

@@ -23,8 +23,8 @@ func newDocumentChanges(r *harness.Run) *documentChanges {
 	}
 }
 
-// see takes the next record in.
-func (d *documentChanges) see(r *olep.Record) {
+// applyRecord takes the next record in.
+func (d *documentChanges) applyRecord(r *olep.Record) {
 	was, known := d.texts[r.Key]
 	switch {
 	case r.Tombstone && was == "":

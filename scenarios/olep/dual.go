@@ -62,7 +62,7 @@ var (
 		Floors:  dualFloors,
 	}
 
-	dualFloors = floors(harness.Floor{Count: "ok", Least: 40}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "documents stored", Least: 100})
+	dualFloors = commonFloors(harness.Floor{Count: "ok", Least: 40}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "documents stored", Least: 100})
 )
 
 // documentOps change documents: each text has a word that others have, too, and one that none has.
@@ -142,7 +142,7 @@ func buildDual(r *harness.Run, c olep.ApplicationConfig) {
 		switch f := s.Payload.(type) {
 		case olep.Stored:
 			if s.Node == rowsNode {
-				changes.see(&f.Record)
+				changes.applyRecord(&f.Record)
 			}
 			of := k.stored[s.Node-rowsNode]
 			of[f.Record.Key] = append(of[f.Record.Key], f.Record.Value)

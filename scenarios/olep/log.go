@@ -35,9 +35,9 @@ var (
 		Doc:    "An unreplicated log service with idempotent producers, consumer groups, retention and compaction.",
 		Space:  logSpace(),
 		Tail:   8 * time.Second,
-		Fits:   fits,
+		Fits:   validatePlan,
 		Facts:  []string{"CommitRefused", "ReadTrimmed", "ProducerOpened", "ProducerFenced", "Stopped"},
-		Build:  func(r *harness.Run) { buildOlep(r, single(r)) },
+		Build:  func(r *harness.Run) { buildOlep(r, drawSingleCopy(r)) },
 		Judge:  judgeOlep,
 		Views:  viewsOlep,
 		Floors: logFloors(),
@@ -50,7 +50,7 @@ var (
 		Space: logRaftSpace(),
 		Tail:  10 * time.Second,
 		Fits: func(p nemesis.Plan) error {
-			return cmp.Or(group.Fits(p, raft.MaxMembers), fits(p))
+			return cmp.Or(group.Fits(p, raft.MaxMembers), validatePlan(p))
 		},
 		Facts: []string{"CommitRefused", "ReadTrimmed", "ProducerOpened", "ProducerFenced", "Stopped"},
 		Build: func(r *harness.Run) {
@@ -62,15 +62,15 @@ var (
 	}
 )
 
-// floors are what all scenarios of event logs reach.
-func floors(more ...harness.Floor) []harness.Floor {
+// commonFloors are what all scenarios of event logs reach.
+func commonFloors(more ...harness.Floor) []harness.Floor {
 	return append(more, harness.Floor{Count: "operations", Least: 100}, harness.Floor{Count: "clients", Least: 3}, harness.Floor{Count: "crashes", Least: 3}, harness.Floor{Count: "planned pause", Least: 1},
 		harness.Floor{Count: "virtual ms", Least: 30_000})
 }
 
 // logFloors are what a log service reaches.
 func logFloors(more ...harness.Floor) []harness.Floor {
-	return floors(append(more, harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "records appended", Least: 250}, harness.Floor{Count: "records processed", Least: 120},
+	return commonFloors(append(more, harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "records appended", Least: 250}, harness.Floor{Count: "records processed", Least: 120},
 		harness.Floor{Count: "rebalances", Least: 4})...)
 }
 
@@ -78,15 +78,15 @@ func logFloors(more ...harness.Floor) []harness.Floor {
 var logOps = []nemesis.OpKind{
 	{Kind: "append", Weight: 20, Key: true, Arg: batchLength},
 	{Kind: "delete", Weight: 4, Key: true},
-	{Kind: "read", Weight: 4, Key: true, Arg: anywhere},
+	{Kind: "read", Weight: 4, Key: true, Arg: drawOffset},
 	{Kind: "refuse", Weight: 2, Key: true, Arg: kit.OneOf(wrongs)},
 	{Kind: "restart", Weight: 2, Arg: kit.Downtime},
 	{Kind: "crash-consumer", Weight: 3, Arg: kit.Downtime},
 	{Kind: "pause-consumer", Weight: 3, Arg: kit.Downtime},
 }
 
-// space has clients that are as far from brokers as these are from each other, so that requests come late and twice.
-func space(s nemesis.Space) nemesis.Space {
+// newSpace has clients that are as far from brokers as these are from each other, so that requests come late and twice.
+func newSpace(s nemesis.Space) nemesis.Space {
 	s.OpKinds = logOps
 	s.Ops = nemesis.Range[int]{Min: 110, Max: 160}
 	s.Keys = []string{"a", "b", "c", "d", "e", "f"}
@@ -115,7 +115,7 @@ func space(s nemesis.Space) nemesis.Space {
 // logSpace has one copy of each partition, so disks keep what they have synced: they lose or tear no more than that,
 // and are slow or fail, until somebody reboots the broker. Brokers do not talk to each other.
 func logSpace() nemesis.Space {
-	s := space(nemesis.DefaultSpace("olep/log"))
+	s := newSpace(nemesis.DefaultSpace("olep/log"))
 	s.Nodes = nemesis.Range[int]{Min: 1, Max: 3}
 	short := nemesis.Range[time.Duration]{Min: time.Millisecond, Max: 150 * time.Millisecond}
 	s.Faults = append(s.Faults,
@@ -130,7 +130,7 @@ func logSpace() nemesis.Space {
 func logRaftSpace() nemesis.Space {
 	s := group.Space("olep/log-raft")
 	roles, budget := s.Roles, s.Budget
-	s = space(s)
+	s = newSpace(s)
 	s.Roles, s.Budget = roles[:1], budget
 	s.Ops = nemesis.Range[int]{Min: 200, Max: 250} // elections take their time
 	return s.OnAnyDisk()
@@ -164,15 +164,15 @@ func parseBatch(arg string) (n, size int, ok bool) {
 	return n, 0, true
 }
 
-func anywhere(_ nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
+func drawOffset(_ nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
 	return strconv.Itoa(1 + below(1+3*len(earlier)))
 }
 
 // wrongs are the ways to be refused.
 var wrongs = []string{"size", "batch", "tombstone", "empty", "partition", "beyond"}
 
-// fits refuses arguments that are none.
-func fits(p nemesis.Plan) error {
+// validatePlan refuses arguments that are none.
+func validatePlan(p nemesis.Plan) error {
 	return harness.ArgsAre(p, "a number from 1 to 100000, or a kind of invalid request", func(op nemesis.Op) bool {
 		switch op.Kind {
 		case "delete":
@@ -200,7 +200,7 @@ type choice struct {
 	anonymous []bool // by client, from 1: it is not idempotent
 }
 
-func draw(r *harness.Run, cluster olep.Cluster, l kit.Limits) choice {
+func drawChoice(r *harness.Run, cluster olep.Cluster, l kit.Limits) choice {
 	d := sim.NewStream(r.Plan.Seed, "olep config")
 	c := choice{limits: l, consumers: 1 + int(d.Below(3)), shared: d.Chance(sim.Million / 3)}
 	for range r.Plan.Clients + 1 {
@@ -221,11 +221,11 @@ func draw(r *harness.Run, cluster olep.Cluster, l kit.Limits) choice {
 	return c
 }
 
-// single spreads partitions over brokers.
-func single(r *harness.Run) choice {
+// drawSingleCopy spreads partitions over brokers.
+func drawSingleCopy(r *harness.Run) choice {
 	d := sim.NewStream(r.Plan.Seed, "olep partitions")
 	partitions := 1 + int(d.Below(3))
-	return draw(r, spread(partitions, r.Plan.Nodes), singleCopyLimits(r.Plan))
+	return drawChoice(r, spreadPartitions(partitions, r.Plan.Nodes), singleCopyLimits(r.Plan))
 }
 
 // raftMember is a Raft member as the log of a machine.
@@ -248,7 +248,7 @@ func drawReplicated(r *harness.Run) choice {
 	d := sim.NewStream(r.Plan.Seed, "olep partitions")
 	partitions := 1 + int(d.Below(2))
 	servers := r.Servers()
-	c := draw(r, olep.Cluster{Partitions: partitions, Hosts: func(int) []sim.NodeID { return servers }}, replicatedLimits(r.Plan))
+	c := drawChoice(r, olep.Cluster{Partitions: partitions, Hosts: func(int) []sim.NodeID { return servers }}, replicatedLimits(r.Plan))
 	o := group.Draw(r, group.LimitsOf(r.Plan))
 	c.broker.Log = newRaftLogs(raft.Config{
 		Peers: o.Peers, ElectionTimeout: o.ElectionTimeout, PreVote: o.PreVote, MaxBatch: o.MaxBatch,
@@ -365,19 +365,19 @@ func serviceClient(p *sim.Proc, r *harness.Run, c choice, check *logCheck, clien
 		switch op.Kind {
 		case "append", "delete":
 			n, size, _ := parseBatch(op.Arg)
-			check.append(p, w, name == "", Op{op.Kind, partition, recordsOf(op, client, 16*i, n, size), 0})
+			check.appendBatch(p, w, name == "", Op{op.Kind, partition, recordsOf(op, client, 16*i, n, size), 0})
 		case "read":
 			from, _ := strconv.Atoi(op.Arg)
-			check.read(p, w, Op{Kind: "read", Partition: partition, From: olep.LSN(from)}, i%3 == 0)
+			check.readRecords(p, w, Op{Kind: "read", Partition: partition, From: olep.LSN(from)}, i%3 == 0)
 		case "refuse":
-			check.refuse(p, w, op.Arg, partition, i)
+			check.sendInvalidRequest(p, w, op.Arg, partition, i)
 		}
 	}
 	w = olep.NewProducer(p, "t"+strconv.Itoa(client), c.client)
 	for i := range r.TailSeconds(p) {
 		op := nemesis.Op{Kind: "append", Key: "a"}
 		partition := (client + i) % c.broker.Partitions
-		check.append(p, w, false, Op{"append", partition, recordsOf(op, tailClients+client, 16*i, 3, 0), 0})
+		check.appendBatch(p, w, false, Op{"append", partition, recordsOf(op, tailClients+client, 16*i, 3, 0), 0})
 	}
 }
 
@@ -412,10 +412,10 @@ func producerOf(r string) (producer, seq uint64) {
 		return 0, 0
 	}
 	place, _, _ = strings.Cut(place, "-")
-	return number(client[1:]), number(place)
+	return parseDigits(client[1:]), parseDigits(place)
 }
 
-func number(digits string) (n uint64) {
+func parseDigits(digits string) (n uint64) {
 	for i := range len(digits) {
 		n = 10*n + uint64(digits[i]-'0')
 	}

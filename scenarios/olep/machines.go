@@ -41,18 +41,18 @@ func newMachines(r *harness.Run, partitions int) *machines {
 	return m
 }
 
-func (m *machines) of(part int) *machine { return &m.list[part-olep.Coordinator] }
+func (m *machines) machineOf(part int) *machine { return &m.list[part-olep.Coordinator] }
 
-// boots has a broker begin anew.
-func (m *machines) boots(id sim.NodeID) {
+// recordBoot has a broker begin anew.
+func (m *machines) recordBoot(id sim.NodeID) {
 	for i := range m.list {
 		m.list[i].told[id] = 0
 	}
 }
 
-// news reports whether a broker tells of a command that none has told of.
-func (m *machines) news(id sim.NodeID, part int, f machineFact) bool {
-	of := m.of(part)
+// isFirstReport reports whether a broker tells of a command that none has told of.
+func (m *machines) isFirstReport(id sim.NodeID, part int, f machineFact) bool {
+	of := m.machineOf(part)
 	n := of.told[id]
 	of.told[id]++
 	if n == len(of.facts) {
@@ -66,9 +66,9 @@ func (m *machines) news(id sim.NodeID, part int, f machineFact) bool {
 	return false
 }
 
-// quiet asks a broker that is the only one with a machine for all that it has told.
-func (m *machines) quiet(id sim.NodeID, part int) {
-	of := m.of(part)
+// checkQuiescent asks a broker that is the only one with a machine for all that it has told.
+func (m *machines) checkQuiescent(id sim.NodeID, part int) {
+	of := m.machineOf(part)
 	if len(of.facts) == 0 {
 		return
 	}

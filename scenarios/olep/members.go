@@ -32,26 +32,26 @@ func newMembers(r *harness.Run, session time.Duration, one bool) *members {
 	return m
 }
 
-// expelled takes in that a consumer was told that it is no member. A broker that lags behind may say so of one that is. Else it
+// checkExpulsion takes in that a consumer was told that it is no member. A broker that lags behind may say so of one that is. Else it
 // was silent for half of the time at least: it is a broker's clock that counts, and that may be fast.
-func (m *members) expelled(id sim.NodeID, f olep.Expelled) {
+func (m *members) checkExpulsion(id sim.NodeID, f olep.Expelled) {
 	m.stay.Check(slices.Contains(m.present, f.Member) || f.Silent > m.session/2, func() string {
 		return fmt.Sprintf("%s was expelled after at most %v of silence, but the session timeout is %v", id, f.Silent, m.session)
 	})
 }
 
-// rebalanced takes in who the members are.
-func (m *members) rebalanced(now clock.Time, all []olep.Session) {
+// recordMembers takes in who the members are.
+func (m *members) recordMembers(now clock.Time, all []olep.Session) {
 	if len(all) > len(m.present) {
 		m.since = now
 	}
 	m.present = all
 }
 
-// works takes in that a group's only broker has carried out a command. Once faults are over, and one has been carried out since,
+// recordCommand takes in that a group's only broker has carried out a command. Once faults are over, and one has been carried out since,
 // the sessions of consumers that have begun another one leave within their time. It may double, as a broker notices silence
 // when it looks for it.
-func (m *members) works(now clock.Time) {
+func (m *members) recordCommand(now clock.Time) {
 	if m.leave == nil {
 		return
 	}

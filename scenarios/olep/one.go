@@ -30,7 +30,7 @@ var onOneLog = &harness.Scenario{
 		}
 		return documentsFit(p)
 	},
-	Floors: floors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "documents appended", Least: 100}, harness.Floor{Count: "answers", Least: 100}),
+	Floors: commonFloors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "documents appended", Least: 100}, harness.Floor{Count: "answers", Least: 100}),
 }
 
 // oneLogSpace has a broker and two stores; what is left are more copies of these, begun later.
@@ -58,10 +58,10 @@ type oneLog struct {
 
 func buildOneLog(r *harness.Run) {
 	d := sim.NewStream(r.Plan.Seed, "one log config")
-	cluster := spread(1, 1)
+	cluster := spreadPartitions(1, 1)
 	k := &oneLog{
 		run:      r,
-		client:   hasty(r, cluster, &d),
+		client:   hastyClient(r, cluster, &d),
 		isPrefix: r.Checks.Always("a store is the log up to some record"),
 		readBack: r.Checks.Always("a write is read back from any store that waited for its LSN"),
 		noSkew:   r.Checks.Always("a store that waited for what was read in another is not behind it"),
@@ -76,7 +76,7 @@ func buildOneLog(r *harness.Run) {
 	k.logs = keepLogs(r, 1, func(_ int, e *olep.Entry) {
 		if e.Log != olep.QueryLog {
 			r.Contents.Add("documents appended", 1)
-			changes.see(&e.Record)
+			changes.applyRecord(&e.Record)
 		}
 	})
 

@@ -35,7 +35,7 @@ var onPayments = &harness.Scenario{
 			return err == nil && n > 0
 		})
 	},
-	Floors: floors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "payments decided", Least: 100}, harness.Floor{Count: "payments approved", Least: 40}, harness.Floor{Count: "payments signed for", Least: 10}),
+	Floors: commonFloors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "payments decided", Least: 100}, harness.Floor{Count: "payments approved", Least: 40}, harness.Floor{Count: "payments signed for", Least: 10}),
 }
 
 // paymentAccounts are those that pay each other; the one of the fees is another.
@@ -118,8 +118,8 @@ func buildPayments(r *harness.Run) {
 	watchHalts(r)
 
 	brokers := r.Plan.Nodes - 3*k.partitions
-	cluster := spread(k.partitions, brokers)
-	client := asking(r, cluster)
+	cluster := spreadPartitions(k.partitions, brokers)
+	client := singleCopyClient(r, cluster)
 	checkpoint := olep.Checkpoint(d.Below(2))
 	work := d.Between(0, 5*time.Millisecond)
 	for range brokers {

@@ -15,21 +15,21 @@ import (
 
 // What scenarios of event logs have in common.
 
-// spread spreads partitions, and the groups, over so many brokers, which are the first nodes.
-func spread(partitions, brokers int) olep.Cluster {
+// spreadPartitions spreads partitions, and the groups, over so many brokers, which are the first nodes.
+func spreadPartitions(partitions, brokers int) olep.Cluster {
 	return olep.Cluster{Partitions: partitions, Hosts: func(part int) []sim.NodeID {
 		return []sim.NodeID{sim.NodeID(1 + (part+partitions)%brokers)}
 	}}
 }
 
-// asking is how clients ask a log with one copy of each partition.
-func asking(r *harness.Run, c olep.Cluster) olep.ClientConfig {
+// singleCopyClient is how clients ask a log with one copy of each partition.
+func singleCopyClient(r *harness.Run, c olep.Cluster) olep.ClientConfig {
 	return clientConfig(singleCopyLimits(r.Plan), c, r.Plan)
 }
 
-// hasty is asking, but in some runs all give up soon.
-func hasty(r *harness.Run, c olep.Cluster, d *sim.Stream) olep.ClientConfig {
-	asks := asking(r, c)
+// hastyClient is asking, but in some runs all give up soon.
+func hastyClient(r *harness.Run, c olep.Cluster, d *sim.Stream) olep.ClientConfig {
+	asks := singleCopyClient(r, c)
 	if d.Below(2) == 0 {
 		asks.Deadline = asks.Retry
 	}

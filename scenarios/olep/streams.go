@@ -49,7 +49,7 @@ func streamScenario(g olep.Guarantee) *harness.Scenario {
 				return err == nil && 1 <= n && n <= 16
 			})
 		},
-		Floors: floors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 2}, harness.Floor{Count: "clicks counted", Least: 100}, harness.Floor{Count: "tables restored", Least: 3}),
+		Floors: commonFloors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 2}, harness.Floor{Count: "clicks counted", Least: 100}, harness.Floor{Count: "tables restored", Least: 3}),
 	}
 	if g == olep.AtLeastOnce {
 		s.Name = "olep/stream-at-least-once"
@@ -124,8 +124,8 @@ func buildStreams(r *harness.Run, g olep.Guarantee) {
 	d := sim.NewStream(r.Plan.Seed, "streams config")
 	partitions := 1 + int(d.Below(3))
 	brokers := max(1, r.Plan.Nodes/3)
-	cluster := spread(partitions, brokers)
-	client := asking(r, cluster)
+	cluster := spreadPartitions(partitions, brokers)
+	client := singleCopyClient(r, cluster)
 	broker := olep.BrokerConfig{Cluster: cluster, Session: d.Between(500*time.Millisecond, 1500*time.Millisecond)}
 	broker.Partition = olep.PartitionConfig{
 		Compact:    []int{0, 20, 60}[d.Below(3)],

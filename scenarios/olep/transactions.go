@@ -59,7 +59,7 @@ var (
 		Floors:  transactionFloors,
 	}
 
-	transactionFloors = floors(harness.Floor{Count: "ok", Least: 100}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "transactions executed", Least: 100})
+	transactionFloors = commonFloors(harness.Floor{Count: "ok", Least: 100}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "transactions executed", Least: 100})
 )
 
 // transactionOps read and change two lists: that of the key, and another. Updates and decisions are made from what a store
@@ -126,10 +126,10 @@ type transactions struct {
 
 func buildTransactions(r *harness.Run, partitions int) {
 	d := sim.NewStream(r.Plan.Seed, "transactions config")
-	cluster := spread(partitions, partitions)
+	cluster := spreadPartitions(partitions, partitions)
 	k := &transactions{
 		run:        r,
-		client:     asking(r, cluster),
+		client:     singleCopyClient(r, cluster),
 		partitions: partitions,
 		ends:       make([]olep.LSN, partitions),
 		views:      make([][]sim.NodeID, partitions),

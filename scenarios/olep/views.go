@@ -34,7 +34,7 @@ var onViews = &harness.Scenario{
 			return op.Kind != "sell" && op.Kind != "save" || op.Kind == "sell" && op.Arg != "" || slices.Contains(documentWords, op.Arg)
 		})
 	},
-	Floors: floors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "records appended", Least: 100}, harness.Floor{Count: "answers", Least: 60},
+	Floors: commonFloors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "records appended", Least: 100}, harness.Floor{Count: "answers", Least: 60},
 		harness.Floor{Count: "views made anew", Least: 3}, harness.Floor{Count: "lag", Least: 20}),
 }
 
@@ -127,10 +127,10 @@ const (
 
 func buildViews(r *harness.Run) {
 	d := sim.NewStream(r.Plan.Seed, "views config")
-	cluster := spread(1, 1)
+	cluster := spreadPartitions(1, 1)
 	k := &shop{
 		run: r, gone: map[olep.LSN]bool{}, done: map[rebuilt]bool{}, stuck: d.Below(2) == 0,
-		client: asking(r, cluster),
+		client: singleCopyClient(r, cluster),
 		broker: olep.PartitionConfig{
 			Compact:    []int{0, 10, 30}[d.Below(3)],
 			Retain:     []time.Duration{0, 0, 0, 6 * time.Second}[d.Below(4)],
@@ -270,7 +270,7 @@ func (k *shop) watch() {
 	k.logs = keepLogs(r, 1, func(_ int, e *olep.Entry) {
 		r.Contents.Add("records appended", 1)
 		if e.Log == "docs" && e.Key != "" {
-			changes.see(&e.Record)
+			changes.applyRecord(&e.Record)
 		}
 		for i := range k.views {
 			if k.isRebuilt(i) {

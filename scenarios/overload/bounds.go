@@ -8,9 +8,9 @@ import (
 	"github.com/seedbed-sim/seedbed/models/service"
 )
 
-// bounds returns the checks of the limits that a configuration sets. A system can exceed them and still recover, so goodput
+// boundChecks returns the checks of the limits that a configuration sets. A system can exceed them and still recover, so goodput
 // alone does not show that they are kept.
-func (w *watcher) bounds(c service.Config) []func(s service.Served) {
+func (w *watcher) boundChecks(c service.Config) []func(s service.Served) {
 	checks := []func(s service.Served){w.boundRetries(c), w.boundLatency(c.Users[0])}
 	for _, s := range c.Services {
 		most := s.Memory

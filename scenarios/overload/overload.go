@@ -16,31 +16,31 @@ import (
 func Scenarios() []*harness.Scenario {
 	return []*harness.Scenario{
 		collapsing("overload/retry-storm", "A demonstration: retries keep a service overloaded after the surge has ended.", surge, alone),
-		collapsing("overload/backoff", "A demonstration: backoff alone does not end a retry storm, because new users keep arriving.", surge, alone.with(backoffs)),
-		scenario("overload/retry-budget", "Successful requests refill a retry budget, which bounds retries.", surge, alone.with(backoffs, budgets)),
-		scenario("overload/breaker", "A circuit breaker rejects requests until the queue has drained.", surge, alone.with(breakers)),
+		collapsing("overload/backoff", "A demonstration: backoff alone does not end a retry storm, because new users keep arriving.", surge, alone.with(withBackoff)),
+		newScenario("overload/retry-budget", "Successful requests refill a retry budget, which bounds retries.", surge, alone.with(withBackoff, withRetryBudgets)),
+		newScenario("overload/breaker", "A circuit breaker rejects requests until the queue has drained.", surge, alone.with(withBreakers)),
 
 		collapsing("overload/cold-cache", "A demonstration: an overloaded store never manages to warm the cache that it depends on.", cold, cached),
-		scenario("overload/cold-cache-limit", "A store that limits admission to its capacity warms the cache.", cold, cached.with(anyLimit)),
+		newScenario("overload/cold-cache-limit", "A store that limits admission to its capacity warms the cache.", cold, cached.with(anyLimit)),
 
 		collapsing("overload/slow-machine", "A demonstration: one slow machine ties up all of a service's workers, and retries sustain the overload after it recovers.", slow, behind),
 		servingOthers(collapsing("overload/one-breaker", "A demonstration: a circuit breaker shared by all machines turns one slow machine into a full outage.",
 			slow, behind.with(oneBreaker), goesOn)),
-		servingOthers(scenario("overload/slow-machine-avoided", "Callers detect the slow machine and route around it.", slow, behind.with(manyBreakers))),
+		servingOthers(newScenario("overload/slow-machine-avoided", "Callers detect the slow machine and route around it.", slow, behind.with(manyBreakers))),
 
-		collapsing("overload/lost-machine", "A demonstration: the load of one lost machine crashes the others, and each machine that restarts is overwhelmed in turn.", loss(20), mortal),
-		scenario("overload/lost-machine-shed", "Machines shed excess load, lowest priority first.", loss(20), mortal.with(limit, priorities)),
+		collapsing("overload/lost-machine", "A demonstration: the load of one lost machine crashes the others, and each machine that restarts is overwhelmed in turn.", machineLoss(20), mortal),
+		newScenario("overload/lost-machine-shed", "Machines shed excess load, lowest priority first.", machineLoss(20), mortal.with(withConcurrencyLimit, withPriorities)),
 
-		collapsing("overload/deploy", "A demonstration: a deploy halves a service's capacity, and the resulting backlog never drains.", loss(50), alone),
-		scenario("overload/deploy-newest-first", "Serving the newest request first, with bounded queueing time, drains the backlog.", loss(50), alone.with(newestFirst)),
+		collapsing("overload/deploy", "A demonstration: a deploy halves a service's capacity, and the resulting backlog never drains.", machineLoss(50), alone),
+		newScenario("overload/deploy-newest-first", "Serving the newest request first, with bounded queueing time, drains the backlog.", machineLoss(50), alone.with(newestFirst)),
 
-		collapsing("overload/failover", "A demonstration: half of the store is lost, and retries in three tiers of services overload the rest.", loss(50), chain),
-		scenario("overload/failover-deadlines", "Services propagate deadlines and drop work whose caller has timed out.", loss(50), chain.with(deadlines)),
+		collapsing("overload/failover", "A demonstration: half of the store is lost, and retries in three tiers of services overload the rest.", machineLoss(50), chain),
+		newScenario("overload/failover-deadlines", "Services propagate deadlines and drop work whose caller has timed out.", machineLoss(50), chain.with(withDeadlines)),
 
 		collapsing("overload/hedging", "A demonstration: hedged requests double the load just when the service is overloaded.", surge, hedging),
-		scenario("overload/hedging-budget", "Hedged requests are limited by a budget that successful requests refill.", surge, hedging.with(budgets)),
+		newScenario("overload/hedging-budget", "Hedged requests are limited by a budget that successful requests refill.", surge, hedging.with(withRetryBudgets)),
 
-		anything("overload/defended", "Three services with every defense recover from any combination of faults.", defended),
+		withAllTroubles("overload/defended", "Three services with every defense recover from any combination of faults.", defended),
 	}
 }
 
@@ -50,13 +50,13 @@ var (
 	slow  = nemesis.FaultKind{Kind: "slow_machine"}
 )
 
-// loss is that of so many percent of the machines.
-func loss(percent sim.PPM) nemesis.FaultKind {
+// machineLoss is that of so many percent of the machines.
+func machineLoss(percent sim.PPM) nemesis.FaultKind {
 	share := percent * sim.Million / 100
 	return nemesis.FaultKind{Kind: "lost_machines", Rate: nemesis.Range[sim.PPM]{Min: share, Max: share}}
 }
 
-func scenario(name, doc string, trouble nemesis.FaultKind, system system) *harness.Scenario {
+func newScenario(name, doc string, trouble nemesis.FaultKind, system system) *harness.Scenario {
 	trouble.Count = nemesis.Range[int]{Min: 1, Max: 1}
 	return &harness.Scenario{
 		Name: name, Doc: doc, Words: words, Facts: []string{"Served"},
@@ -73,7 +73,7 @@ func scenario(name, doc string, trouble nemesis.FaultKind, system system) *harne
 			if err != nil {
 				panic(err)
 			}
-			watch(r, c)
+			addWatcher(r, c)
 			r.AddServers(func(sim.NodeID) sim.Node { return service.New(c) })
 		},
 		Fits: func(p nemesis.Plan) error {
@@ -87,7 +87,7 @@ func scenario(name, doc string, trouble nemesis.FaultKind, system system) *harne
 
 // collapsing is a demonstration in which goodput never recovers, or the given invariant is violated.
 func collapsing(name, doc string, trouble nemesis.FaultKind, system system, anomaly ...string) *harness.Scenario {
-	s := scenario(name, doc, trouble, system)
+	s := newScenario(name, doc, trouble, system)
 	s.Anomaly = kit.Eventually(back)
 	if len(anomaly) > 0 {
 		s.Anomaly = kit.Always(anomaly[0])
@@ -95,9 +95,9 @@ func collapsing(name, doc string, trouble nemesis.FaultKind, system system, anom
 	return s
 }
 
-// anything is a scenario in which several troubles may come at once.
-func anything(name, doc string, system system) *harness.Scenario {
-	s := scenario(name, doc, surge, system)
+// withAllTroubles is a scenario in which several troubles may come at once.
+func withAllTroubles(name, doc string, system system) *harness.Scenario {
+	s := newScenario(name, doc, surge, system)
 	s.Space.Faults = nil
 	for _, kind := range []string{"surge", "slow_machine", "lost_machines", "cold_caches"} {
 		s.Space.Faults = append(s.Space.Faults, nemesis.FaultKind{Kind: kind, Count: nemesis.Range[int]{Max: 2}})

@@ -30,12 +30,12 @@ const ms = time.Millisecond
 var alone system = func(d *sim.Stream) service.Config {
 	return service.Config{
 		Services: []service.Service{{Name: "shop", Machines: 4, Workers: 5, Work: service.Times{Mean: 40 * ms}}},
-		Users:    []service.Users{{Rate: number(d, 350, 400), Call: patient(d, "shop")}},
+		Users:    []service.Users{{Rate: drawBetween(d, 350, 400), Call: retriedCall(d, "shop")}},
 	}
 }
 
-// patient is a call that is tried up to four times.
-func patient(d *sim.Stream, to string) service.Call {
+// retriedCall is a call that is tried up to four times.
+func retriedCall(d *sim.Stream, to string) service.Call {
 	return service.Call{To: to, Timeout: d.Between(300*ms, 500*ms), Attempts: 4, Balance: service.LeastOfTwo}
 }
 
@@ -50,7 +50,7 @@ var cached system = func(d *sim.Stream) service.Config {
 			}}},
 			{Name: "store", Machines: 2, Workers: 4, Work: service.Times{Mean: 40 * ms}},
 		},
-		Users: []service.Users{{Rate: number(d, 380, 420), Call: service.Call{To: "shop", Timeout: time.Second, Attempts: 2, Balance: service.LeastOfTwo}}},
+		Users: []service.Users{{Rate: drawBetween(d, 380, 420), Call: service.Call{To: "shop", Timeout: time.Second, Attempts: 2, Balance: service.LeastOfTwo}}},
 	}
 }
 
@@ -63,19 +63,19 @@ var behind system = func(d *sim.Stream) service.Config {
 			}}},
 			{Name: "store", Machines: 8, Workers: 4, Work: service.Times{Mean: 40 * ms}},
 		},
-		Users: []service.Users{{Rate: number(d, 350, 400), Call: patient(d, "shop")}},
+		Users: []service.Users{{Rate: drawBetween(d, 350, 400), Call: retriedCall(d, "shop")}},
 	}
 }
 
 // mortal is a service whose machines die when they hold too much.
 var mortal system = func(d *sim.Stream) service.Config {
-	call := patient(d, "shop")
+	call := retriedCall(d, "shop")
 	call.Timeout *= 2
 	return service.Config{
 		Services: []service.Service{{
 			Name: "shop", Machines: 5, Workers: 8, Work: service.Times{Mean: 80 * ms}, Memory: 30, Boot: service.Times{Mean: 2 * time.Second},
 		}},
-		Users: []service.Users{{Rate: number(d, 430, 450), Low: 50, Call: call}},
+		Users: []service.Users{{Rate: drawBetween(d, 430, 450), Low: 50, Call: call}},
 	}
 }
 
@@ -90,14 +90,14 @@ var chain system = func(d *sim.Stream) service.Config {
 			{Name: "shop", Machines: 4, Workers: 50, Work: service.Times{Mean: 5 * ms}, Calls: next("store")},
 			{Name: "store", Machines: 4, Workers: 5, Work: service.Times{Mean: 40 * ms}},
 		},
-		Users: []service.Users{{Rate: number(d, 350, 400), Call: patient(d, "edge")}},
+		Users: []service.Users{{Rate: drawBetween(d, 350, 400), Call: retriedCall(d, "edge")}},
 	}
 }
 
 // hedging is a service whose users ask a second machine early, and never again.
 var hedging system = func(d *sim.Stream) service.Config {
 	c := alone(d)
-	c.Users[0].Rate = number(d, 280, 320)
+	c.Users[0].Rate = drawBetween(d, 280, 320)
 	c.Users[0].Call.Attempts, c.Users[0].Call.Hedge = 1, d.Between(100*ms, 150*ms)
 	return c
 }
@@ -130,13 +130,13 @@ var defended system = func(d *sim.Stream) service.Config {
 				Priorities: true, Order: service.NewestFirst, Delay: &service.Delay{Burst: 100 * ms, Moment: 10 * ms},
 			},
 		},
-		Users: []service.Users{{Rate: number(d, 380, 420), Low: 50, Patience: time.Second, Call: service.Call{
+		Users: []service.Users{{Rate: drawBetween(d, 380, 420), Low: 50, Patience: time.Second, Call: service.Call{
 			To: "edge", Timeout: 600 * ms, Deadline: true, Attempts: 3, Backoff: pause, Budget: budget, Balance: service.RoundRobin,
 		}}},
 	}
 }
 
-// number draws one from least to most.
-func number(d *sim.Stream, least, most int64) int64 {
+// drawBetween draws one from least to most.
+func drawBetween(d *sim.Stream, least, most int64) int64 {
 	return least + int64(d.Below(uint64(most-least)+1))
 }

@@ -34,7 +34,7 @@ func init() {
 		Draw:   func(f *Surge, d *nemesis.Drawing, k nemesis.FaultKind) { f.More = d.Share(k.Rate) },
 		Strike: func(f Surge, on *nemesis.Scene, _ sim.NodeID, _ time.Duration) (heal func()) {
 			more := int64(f.More * 100 / sim.Million)
-			return strike(on, f, service.Surge{Percent: more}, service.Surge{Percent: -more})
+			return injectTrouble(on, f, service.Surge{Percent: more}, service.Surge{Percent: -more})
 		},
 	})
 	nemesis.Register(nemesis.Kind[SlowMachine]{
@@ -42,7 +42,7 @@ func init() {
 		Fields: func(f *SlowMachine, c *nemesis.Codec) { c.Number("times", &f.Times, 2, 1000) },
 		Draw:   func(f *SlowMachine, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Times = int64(10 + d.Below(41)) },
 		Strike: func(f SlowMachine, on *nemesis.Scene, _ sim.NodeID, _ time.Duration) (heal func()) {
-			return strike(on, f, service.Slowdown{Times: f.Times - 1}, service.Slowdown{Times: 1 - f.Times})
+			return injectTrouble(on, f, service.Slowdown{Times: f.Times - 1}, service.Slowdown{Times: 1 - f.Times})
 		},
 	})
 	nemesis.Register(nemesis.Kind[LostMachines]{
@@ -51,7 +51,7 @@ func init() {
 		Draw:   func(f *LostMachines, d *nemesis.Drawing, k nemesis.FaultKind) { f.Share = d.Share(k.Rate) },
 		Strike: func(f LostMachines, on *nemesis.Scene, _ sim.NodeID, _ time.Duration) (heal func()) {
 			share := int64(f.Share * 100 / sim.Million)
-			return strike(on, f, service.Loss{Percent: share}, service.Loss{Percent: share, Over: true})
+			return injectTrouble(on, f, service.Loss{Percent: share}, service.Loss{Percent: share, Over: true})
 		},
 	})
 	nemesis.Register(nemesis.Kind[ColdCaches]{
@@ -59,13 +59,13 @@ func init() {
 		Fields: func(*ColdCaches, *nemesis.Codec) {},
 		Draw:   func(*ColdCaches, *nemesis.Drawing, nemesis.FaultKind) {},
 		Strike: func(f ColdCaches, on *nemesis.Scene, _ sim.NodeID, _ time.Duration) (heal func()) {
-			return strike(on, f, service.Cold{}, nil)
+			return injectTrouble(on, f, service.Cold{}, nil)
 		},
 	})
 }
 
-// strike has something happen to the system of a world. What it returns undoes that, unless the system has booted since.
-func strike(on *nemesis.Scene, f nemesis.Fault, begin, end service.Trouble) (heal func()) {
+// injectTrouble has something happen to the system of a world. What it returns undoes that, unless the system has booted since.
+func injectTrouble(on *nemesis.Scene, f nemesis.Fault, begin, end service.Trouble) (heal func()) {
 	const id = sim.NodeID(1)
 	system, ok := on.World.Node(id).(*service.System)
 	if !ok || !on.World.Up(id) {

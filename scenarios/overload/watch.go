@@ -48,15 +48,17 @@ func (c count) String() string {
 	return fmt.Sprintf("in the last second users sent %d requests, of which %d succeeded", c.asked, c.good)
 }
 
-// has reports whether so many percent of what was asked for was answered.
-func (c count) has(percent int64) bool { return c.asked > 0 && 100*c.good >= percent*c.asked }
+// reachesPercent reports whether so many percent of what was asked for was answered.
+func (c count) reachesPercent(percent int64) bool {
+	return c.asked > 0 && 100*c.good >= percent*c.asked
+}
 
-// watch has the checks of a system, and keeps its watcher as the run's State.
-func watch(r *harness.Run, c service.Config) {
+// addWatcher has the checks of a system, and keeps its watcher as the run's State.
+func addWatcher(r *harness.Run, c service.Config) {
 	w := &watcher{run: r}
-	checks := []func(s service.Served){w.hear, w.endOnce()}
-	checks = append(checks, w.bounds(c)...)
-	checks = append(checks, w.situations()...)
+	checks := []func(s service.Served){w.recordReport, w.endOnce()}
+	checks = append(checks, w.boundChecks(c)...)
+	checks = append(checks, w.declareCoverage()...)
 	if c.Services[len(c.Services)-1].Priorities {
 		checks = append(checks, w.shedInTurn())
 	}
@@ -74,14 +76,14 @@ func watch(r *harness.Run, c service.Config) {
 	r.Liveness(back, harness.Progress{
 		Budget: comeback,
 		Await: func() (progress uint64, done bool) {
-			return 0, w.within(r.QuietFrom(), clock.Never) && w.latest.has(90)
+			return 0, w.within(r.QuietFrom(), clock.Never) && w.latest.reachesPercent(90)
 		},
 		Waiting: func() string { return w.latest.String() },
 	})
 }
 
-// hear takes in a report.
-func (w *watcher) hear(s service.Served) {
+// recordReport takes in a report.
+func (w *watcher) recordReport(s service.Served) {
 	var c count
 	for p := range service.Priorities {
 		c = c.plus(count{s.Asked[p], s.Good[p], s.Failed[p]})
@@ -151,7 +153,7 @@ func servingOthers(s *harness.Scenario) *harness.Scenario {
 			}
 			for _, e := range r.Plan.Faults {
 				if _, ok := e.Fault.(SlowMachine); ok && w.within(clock.Time(e.At+notice), clock.Time(e.Until)) {
-					served.Check(w.latest.has(50), w.latest.String)
+					served.Check(w.latest.reachesPercent(50), w.latest.String)
 				}
 			}
 		})
@@ -159,8 +161,8 @@ func servingOthers(s *harness.Scenario) *harness.Scenario {
 	return s
 }
 
-// situations are what can come in any system, and what must, so that there was something to come back from.
-func (w *watcher) situations() []func(s service.Served) {
+// declareCoverage are what can come in any system, and what must, so that there was something to come back from.
+func (w *watcher) declareCoverage() []func(s service.Served) {
 	wasted, again := w.run.Situation("work is done for nobody"), w.run.Situation("a caller asks again")
 	trouble := w.run.Checks.Sometimes("callers have to ask again, or fail")
 	return []func(s service.Served){func(s service.Served) {

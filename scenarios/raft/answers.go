@@ -111,7 +111,7 @@ func (n *answering) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 			n.hear(env, term)
 		}
 	case *raft.VoteRequest:
-		n.ask(env, from, m)
+		n.deliverVoteRequest(env, from, m)
 		return
 	case *raft.AppendResponse:
 		if term = m.Term; term < n.raft.Term() && n.raft.Leads() {
@@ -170,12 +170,12 @@ func (n *answering) receive(env sim.Env, from sim.NodeID, msg sim.Message, owes 
 		n.server.Receive(env, from, msg)
 		return
 	}
-	n.listen(env, from, msg)
+	n.deliverAndObserve(env, from, msg)
 	n.expectAnswer(env, from, msg)
 }
 
-// listen hands a message to the member, and hears what it does.
-func (n *answering) listen(env sim.Env, from sim.NodeID, msg sim.Message) {
+// deliverAndObserve hands a message to the member, and hears what it does.
+func (n *answering) deliverAndObserve(env sim.Env, from sim.NodeID, msg sim.Message) {
 	n.ear = ear{Env: env, asker: from, saved: n.saved}
 	n.server.Receive(&n.ear, from, msg)
 	n.saved = n.ear.saved

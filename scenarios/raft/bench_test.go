@@ -26,7 +26,7 @@ const sweepGC = 800
 var partitionHeal = &harness.Scenario{
 	Name: "bench/partition-heal", Doc: "A leader is cut off and comes back.",
 	Build: func(r *harness.Run) {
-		group.Service{Protocol: members(func(c raft.Config) sim.Node { return raft.NewKV(c) }), Op: group.KVOp}.Add(r)
+		group.Service{Protocol: newMembers(func(c raft.Config) sim.Node { return raft.NewKV(c) }), Op: group.KVOp}.Add(r)
 		r.World.At(clock.Time(2*time.Second), func() {
 			for _, id := range r.Servers() {
 				if r.World.Node(id).(*raft.KV).Raft().Leads() {

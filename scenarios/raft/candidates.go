@@ -23,16 +23,16 @@ func newAsked(s *checkers.Set) asked {
 	}
 }
 
-// ask hands a candidate's request to the member.
+// deliverVoteRequest hands a candidate's request to the member.
 //
 // A vote must outlast a crash, or the member could give another one in the same term (paper, Figure 2).
 // A PreVote changes nothing at either side (thesis, section 9.6), and what asks in an earlier term nothing either. A member that hears
 // its leader neither votes in a later term nor enters it (thesis, section 4.2.3). One that refuses a vote goes on to wait for its own
 // campaign: else a candidate that cannot win would hold back those that can (paper, section 5.2).
-func (n *answering) ask(env sim.Env, from sim.NodeID, m *raft.VoteRequest) {
-	now, before, led, hears := n.raft.Term(), n.raft.Version(), n.raft.Leads(), n.hears(env) && !m.Appointed
-	owes, was := n.owes(env, m), n.latest[env.ID()]
-	n.listen(env, from, m)
+func (n *answering) deliverVoteRequest(env sim.Env, from sim.NodeID, m *raft.VoteRequest) {
+	now, before, led, hears := n.raft.Term(), n.raft.Version(), n.raft.Leads(), n.hearsLeader(env) && !m.Appointed
+	owes, was := n.owesAnswer(env, m), n.latest[env.ID()]
+	n.deliverAndObserve(env, from, m)
 	if owes {
 		n.expectAnswer(env, from, m)
 	}
@@ -64,15 +64,15 @@ func countCase(p *checkers.Property, applies bool) {
 	}
 }
 
-// owes reports whether a candidate must get an answer. It gets none where a member hears a leader, whom it does not leave for a later
+// owesAnswer reports whether a candidate must get an answer. It gets none where a member hears a leader, whom it does not leave for a later
 // term.
-func (n *answering) owes(env sim.Env, m *raft.VoteRequest) bool {
+func (n *answering) owesAnswer(env sim.Env, m *raft.VoteRequest) bool {
 	return m.Pre || m.Appointed || m.Term <= n.raft.Term() || n.raft.Leader() == sim.Nobody && !n.raft.Bound(env, m.Term)
 }
 
-// hears reports whether the member leads, or hears its leader: within the shortest time after which it would stand for election itself.
+// hearsLeader reports whether the member leads, or hears its leader: within the shortest time after which it would stand for election itself.
 // Without CheckQuorum it owes nobody anything for that.
-func (n *answering) hears(env sim.Env) bool {
+func (n *answering) hearsLeader(env sim.Env) bool {
 	patience := n.raft.Patience()
 	return patience > 0 && (n.raft.Leads() || n.raft.Leader() != sim.Nobody && env.Elapsed()-n.heard < patience)
 }

@@ -43,9 +43,9 @@ func watchConfigurations(r *harness.Run) {
 				c.founders = memberAt(r, s.Node).Group().String()
 			}
 		case replicated.Appended:
-			c.record(s.Node, f.Entry)
+			c.recordChange(s.Node, f.Entry)
 		case replicated.Applied:
-			if change := c.record(s.Node, f.Entry); change != nil {
+			if change := c.recordChange(s.Node, f.Entry); change != nil {
 				change.committed = true
 			}
 		case replicated.Committed, replicated.BecameFollower:
@@ -59,8 +59,8 @@ func watchConfigurations(r *harness.Run) {
 	})
 }
 
-// record returns the change that an entry makes, or nil.
-func (c *configurations) record(id sim.NodeID, e *replicated.Entry) *configuration {
+// recordChange returns the change that an entry makes, or nil.
+func (c *configurations) recordChange(id sim.NodeID, e *replicated.Entry) *configuration {
 	member := memberAt(c.run, id)
 	members, changes := member.GroupIn(e)
 	if !changes {
@@ -87,8 +87,8 @@ func (c *configurations) disksKnownTo(member *raft.Raft) (disks []uint32) {
 	return disks
 }
 
-// last returns the last change that matches, or the founders.
-func (c *configurations) last(matches func(change *configuration) bool) *configuration {
+// lastChange returns the last change that matches, or the founders.
+func (c *configurations) lastChange(matches func(change *configuration) bool) *configuration {
 	for _, change := range slices.Backward(c.changes) {
 		if matches(change) {
 			return change
@@ -98,7 +98,7 @@ func (c *configurations) last(matches func(change *configuration) bool) *configu
 }
 
 func (c *configurations) checkSnapshot(from sim.NodeID, m *raft.InstallSnapshot) {
-	want := c.last(func(change *configuration) bool { return change.committed && change.Index <= m.Index })
+	want := c.lastChange(func(change *configuration) bool { return change.committed && change.Index <= m.Index })
 	got, _ := memberAt(c.run, from).GroupIn(&replicated.Entry{Cmd: m.Group})
 	c.carried.Check(got.String() == want.members && (want.Index == 0 || m.Group == want.Cmd), func() string {
 		return fmt.Sprintf("%v sends a snapshot of entries up to %d with %v, not with the configuration of entry %d, %s",
@@ -112,7 +112,7 @@ func (c *configurations) checkMember(id sim.NodeID) {
 	if member.Leads() || member.Halted() || len(c.changes) == 0 {
 		return
 	}
-	want := c.last(func(change *configuration) bool {
+	want := c.lastChange(func(change *configuration) bool {
 		return change.committed && change.Index <= member.Committed() || member.Has(change.Index, change.Term)
 	})
 	got, disks := member.Group(), c.disksKnownTo(member)

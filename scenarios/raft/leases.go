@@ -15,12 +15,12 @@ import (
 var (
 	leases = withLeases(withRare(group.KV("raft/lease",
 		"Leaders serve reads locally under a lease from a quorum. Clock drift stays within the lease's margin.",
-		watched(leasing))))
+		watchedMembers(leaseConfig))))
 
 	frozen = func() *harness.Scenario {
 		s := withRare(group.KV("raft/lease-frozen",
 			"A demonstration: a leader with a frozen clock never sees its lease expire, and serves stale reads.",
-			watched(leasing)))
+			watchedMembers(leaseConfig)))
 		s.Anomaly = `always "a confirmed read covers what was committed before it"`
 		seconds := nemesis.Range[time.Duration]{Min: time.Second, Max: 5 * time.Second}
 		s.Space.Ops, s.Space.Clients = nemesis.Range[int]{Min: 500, Max: 600}, nemesis.Range[int]{Min: 8, Max: 8}
@@ -35,8 +35,8 @@ var (
 	}()
 )
 
-// leasing has leases that allow for clocks that drift by 14 %, to either side.
-func leasing(c raft.Config) sim.Node {
+// leaseConfig has leases that allow for clocks that drift by 14 %, to either side.
+func leaseConfig(c raft.Config) sim.Node {
 	c.PreVote, c.CheckQuorum = true, true
 	c.Lease = c.ElectionTimeout * 3 / 4
 	return raft.NewKV(c)

@@ -36,7 +36,7 @@ func withChanges(name, doc string, p group.Protocol) *harness.Scenario {
 		watchUndone(r)
 		watchAnswering(r)
 		build(r)
-		logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapped(r))
+		logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
 		watchConfigurations(r)
 	}
 	return logcheck.WithOddLimits(s)

@@ -17,12 +17,12 @@ import (
 var pipelines = withPipelines(withRare(group.KV("raft/pipeline",
 	"Leaders pipeline entries up to a limit, and batch the leadership checks of reads.",
 	watchedWith(func(o group.Options, c raft.Config) sim.Node {
-		c.Window, c.BatchReads = window(o), true
+		c.Window, c.BatchReads = drawWindow(o), true
 		return raft.NewKV(c)
 	}))))
 
-// window draws raft.Config.Window.
-func window(o group.Options) uint64 {
+// drawWindow draws raft.Config.Window.
+func drawWindow(o group.Options) uint64 {
 	d := sim.NewStream(o.Seed, "raft pipelines")
 	if o.Limit > 0 {
 		return 1 + d.Below(2*uint64(o.Limit))
@@ -34,7 +34,7 @@ func window(o group.Options) uint64 {
 // of any log that it has ever had, and a new leader assumes that all have its own.
 func watchWindows(r *harness.Run) {
 	within := r.Checks.Always("a leader sends no more than a window ahead of a follower")
-	size := window(options(r))
+	size := drawWindow(memberOptions(r))
 	longest := make([]uint64, r.Plan.Nodes+1) // by member
 	assumed := make([]uint64, r.Plan.Nodes+1) // by leader
 	sim.On(r.World, func(s *sim.Step, f replicated.Appended) { longest[s.Node] = max(longest[s.Node], f.Index) })

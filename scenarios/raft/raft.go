@@ -22,7 +22,7 @@ func Scenarios() []*harness.Scenario {
 var (
 	keyValues = withRare(group.KV("raft/kv",
 		"A key-value store on Raft, with client sessions and reads through the log or ReadIndex, is linearizable.",
-		watched(func(c raft.Config) sim.Node { return raft.NewKV(c) })))
+		watchedMembers(func(c raft.Config) sim.Node { return raft.NewKV(c) })))
 
 	logService = withRecordLimits(withRare(group.Records("raft/log",
 		"A replicated log as a service: appends return the record's offset, and clients read ranges back.",
@@ -33,7 +33,7 @@ var (
 
 	elections = withRare(group.Election("raft/election",
 		"Elections under faults, without clients: at most one leader per term, and eventually a leader.",
-		watched(alone)))
+		watchedMembers(bareMember)))
 
 	// One member in some plans hears nobody, but is heard: see group.Options.
 	deposed = &harness.Scenario{
@@ -52,15 +52,15 @@ var (
 		Fits:  elections.Fits,
 		Facts: []string{"Voted", "Appended", "Committed", "Applied", "BecameLeader", "BecameCandidate", "BecameFollower", "SteppedDown", "Recovered"},
 		Build: func(r *harness.Run) {
-			group.New(r, members(func(c raft.Config) sim.Node {
-				return alone(raft.Config{Peers: c.Peers, ElectionTimeout: c.ElectionTimeout})
+			group.New(r, newMembers(func(c raft.Config) sim.Node {
+				return bareMember(raft.Config{Peers: c.Peers, ElectionTimeout: c.ElectionTimeout})
 			})).FollowOne()
 		},
 	}
 )
 
-// members are those of a Raft group; node makes one.
-func members(node func(c raft.Config) sim.Node) group.Protocol {
+// newMembers are those of a Raft group; node makes one.
+func newMembers(node func(c raft.Config) sim.Node) group.Protocol {
 	return membersWith(func(_ group.Options, c raft.Config) sim.Node { return node(c) })
 }
 
@@ -73,8 +73,8 @@ func membersWith(node func(o group.Options, c raft.Config) sim.Node) group.Proto
 	}}
 }
 
-// watched are members that are watched for what other protocols than this Raft may do otherwise.
-func watched(node func(c raft.Config) sim.Node) group.Protocol {
+// watchedMembers are members that are watched for what other protocols than this Raft may do otherwise.
+func watchedMembers(node func(c raft.Config) sim.Node) group.Protocol {
 	return watchedWith(func(_ group.Options, c raft.Config) sim.Node { return node(c) })
 }
 
@@ -84,8 +84,8 @@ func watchedWith(node func(o group.Options, c raft.Config) sim.Node) group.Proto
 	return p
 }
 
-// alone is a member without a service.
-func alone(c raft.Config) sim.Node { return raft.New(c, func(sim.Env, replicated.Entry) {}) }
+// bareMember is a member without a service.
+func bareMember(c raft.Config) sim.Node { return raft.New(c, func(sim.Env, replicated.Entry) {}) }
 
 // withRare adds a check of leaders, and what must have come somewhere in a sweep: without it, the checks of a scenario have shown little.
 func withRare(s *harness.Scenario) *harness.Scenario {
@@ -93,17 +93,17 @@ func withRare(s *harness.Scenario) *harness.Scenario {
 	s.Build = func(r *harness.Run) {
 		watchRare(r)
 		build(r)
-		logcheck.WatchQuorums(r, unwrapped(r), logcheck.QuorumRules{Classify: logcheck.ClassifyRaft})
-		logcheck.WatchBatches(r, options(r).MaxBatch, logcheck.RaftEntries)
+		logcheck.WatchQuorums(r, unwrapServers(r), logcheck.QuorumRules{Classify: logcheck.ClassifyRaft})
+		logcheck.WatchBatches(r, memberOptions(r).MaxBatch, logcheck.RaftEntries)
 	}
 	return s
 }
 
-// options are those that the members of a run get.
-func options(r *harness.Run) group.Options { return group.Draw(r, group.LimitsOf(r.Plan)) }
+// memberOptions are those that the members of a run get.
+func memberOptions(r *harness.Run) group.Options { return group.Draw(r, group.LimitsOf(r.Plan)) }
 
-// unwrapped returns the servers of a run without their watchers.
-func unwrapped(r *harness.Run) logcheck.Nodes {
+// unwrapServers returns the servers of a run without their watchers.
+func unwrapServers(r *harness.Run) logcheck.Nodes {
 	return func(id sim.NodeID) sim.Node { return r.World.Node(id).(*answering).server }
 }
 
@@ -123,8 +123,8 @@ func withRecordLimits(s *harness.Scenario) *harness.Scenario {
 	build := s.Build
 	s.Build = func(r *harness.Run) {
 		build(r)
-		if options(r).Limit > 0 {
-			logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapped(r))
+		if memberOptions(r).Limit > 0 {
+			logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
 		}
 	}
 	return logcheck.WithOddLimits(s)

@@ -58,7 +58,7 @@ func tearSnapshots(s *harness.Scenario) {
 
 // watchSnapshotLimits checks that members keep to their configuration when they take and send snapshots.
 func watchSnapshotLimits(r *harness.Run) {
-	_, keep, part := snapshotLimits(options(r))
+	_, keep, part := snapshotLimits(memberOptions(r))
 	bounded := r.Checks.Always("a part of a snapshot has at most Part bytes")
 	monitor.Sends(r, func(p *sim.Packet) {
 		if m, ok := p.Msg.(*raft.InstallSnapshot); ok {
@@ -140,7 +140,7 @@ func withSnapshots(s *harness.Scenario) *harness.Scenario {
 			_, booting = s.Payload.(replicated.Recovered)
 		})
 		build(r)
-		logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapped(r))
+		logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
 		watchSnapshotLimits(r)
 	}
 	tearSnapshots(s)

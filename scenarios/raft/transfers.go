@@ -15,7 +15,7 @@ import (
 // transfers has an operator ask leaders to hand over.
 var transfers = withTransfers(withRare(group.KV("raft/transfer",
 	"Leaders transfer leadership on request, and keep leading if the transfer fails.",
-	watched(func(c raft.Config) sim.Node { return raft.NewKV(c) }))))
+	watchedMembers(func(c raft.Config) sim.Node { return raft.NewKV(c) }))))
 
 func withTransfers(s *harness.Scenario) *harness.Scenario {
 	s.Space.Faults = append(s.Space.Faults, nemesis.FaultKind{Kind: "hand_over", Count: nemesis.Range[int]{Min: 5, Max: 30}, Share: sim.Million})

@@ -27,7 +27,7 @@ func (k *check) watchChains() {
 		begins:  r.Checks.Always("an epoch begins behind all that was written or trimmed"),
 		reports: r.Checks.Always("a sealed node reports all that its chain has written or trimmed"),
 	}
-	sim.On(r.World, func(_ *sim.Step, f sharedlog.Installed) { c.install(f.Projection) })
+	sim.On(r.World, func(_ *sim.Step, f sharedlog.Installed) { c.checkProjection(f.Projection) })
 	monitor.Sends(r, func(p *sim.Packet) {
 		switch m := p.Msg.(type) {
 		case *sharedlog.Request:
@@ -43,7 +43,7 @@ func (k *check) watchChains() {
 	})
 }
 
-func (c *chains) install(next *sharedlog.Projection) {
+func (c *chains) checkProjection(next *sharedlog.Projection) {
 	c.now = next
 	if c.written == 0 {
 		return
@@ -74,7 +74,7 @@ func (c *chains) checkReport(node sim.NodeID, answer *sharedlog.Response) {
 			return
 		}
 		for at := report.First; at <= c.written; at++ {
-			isEntry := func(w sharedlog.Write) bool { return w.At == at && c.text(at, w.Entry) == c.said[at] }
+			isEntry := func(w sharedlog.Write) bool { return w.At == at && c.entryText(at, w.Entry) == c.said[at] }
 			if keeps(at) && (at >= report.Next || !slices.ContainsFunc(report.Entries, isEntry)) {
 				c.reports.Violatef("%v hands over %v without %s at %d", node, report, c.said[at], at)
 				return

@@ -44,10 +44,10 @@ type check struct {
 	afterTrim func(before sharedlog.Position) // further checks of a trim that has succeeded; may be nil
 }
 
-func watch(r *harness.Run, skipsHoles bool) *check {
+func newCheck(r *harness.Run, skipsHoles bool) *check {
 	k := &check{
 		run:       r,
-		log:       checkers.NewLog(r.Checks, checkers.LogOptions[string]{First: 1, Producer: producer, KeepsAll: true}),
+		log:       checkers.NewLog(r.Checks, checkers.LogOptions[string]{First: 1, Producer: parseProducer, KeepsAll: true}),
 		refused:   make(map[string]bool),
 		said:      make(map[sharedlog.Position]string),
 		trimming:  1,
@@ -88,7 +88,7 @@ func watch(r *harness.Run, skipsHoles bool) *check {
 	return k
 }
 
-func judge(r *harness.Run) {
+func checkFinalState(r *harness.Run) {
 	k := r.State.(*check)
 	k.log.Quiet(k.readers...)
 }
@@ -101,14 +101,14 @@ type Saw struct {
 
 func (s Saw) String() string { return fmt.Sprintf("Saw{%d %s}", s.At, s.Said) }
 
-// follow reads the whole log, again after each boot.
-func (k *check) follow(p *sim.Proc, log sharedlog.Log) {
+// followLog reads the whole log, again after each boot.
+func (k *check) followLog(p *sim.Proc, log sharedlog.Log) {
 	const idle = 50 * time.Millisecond
 	id := p.ID()
 	k.next[id] = 1
 	k.log.Restart(id, 1, 1)
 	for {
-		at, acked := k.next[id], k.reached()
+		at, acked := k.next[id], k.lastKnownPosition()
 		e, err := log.Read(at)
 		if cut, ok := errors.AsType[*sharedlog.TrimmedError](err); ok {
 			k.checkTrimmed(id, at, cut.First)
@@ -123,9 +123,9 @@ func (k *check) follow(p *sim.Proc, log sharedlog.Log) {
 		if err != nil {
 			continue
 		}
-		said := k.text(at, e)
+		said := k.entryText(at, e)
 		p.Emit(Saw{at, said})
-		k.tells(at, said)
+		k.recordObservation(at, said)
 		k.log.Append(id, uint64(at), said)
 		k.seen[said] = at
 		if k.refused[said] {
@@ -160,8 +160,8 @@ func (k *check) checkAccepted(op Op, err error) {
 	}
 }
 
-// reached is the last position that the log is known to have.
-func (k *check) reached() sharedlog.Position {
+// lastKnownPosition is the last position that the log is known to have.
+func (k *check) lastKnownPosition() sharedlog.Position {
 	if k.accepted == nil {
 		return k.acked
 	}
@@ -177,9 +177,9 @@ func (k *check) frontier() sharedlog.Position {
 	return far
 }
 
-// appended takes in that a writer knows where its entry is.
-func (k *check) appended(at, wanted sharedlog.Position, said string) {
-	k.tells(at, said)
+// recordAppend takes in that a writer knows where its entry is.
+func (k *check) recordAppend(at, wanted sharedlog.Position, said string) {
+	k.recordObservation(at, said)
 	k.log.Acknowledge(uint64(at), said)
 	k.acked = max(k.acked, at)
 	if wanted > 0 {
@@ -194,8 +194,8 @@ func (k *check) isEnd(end, acked sharedlog.Position) {
 	})
 }
 
-// tells takes in what somebody was told of a position. That two were told of different entries is for the log's checks.
-func (k *check) tells(at sharedlog.Position, said string) {
+// recordObservation takes in what somebody was told of a position. That two were told of different entries is for the log's checks.
+func (k *check) recordObservation(at sharedlog.Position, said string) {
 	k.written = max(k.written, at)
 	before, ok := k.said[at]
 	if !ok {

@@ -37,11 +37,11 @@ func (o Op) String() string {
 	}
 }
 
-// clients adds the plan's clients, and demands that the log works again once faults are over.
-func (k *check) clients(open func(p *sim.Proc) sharedlog.Log, l kit.Limits) {
+// addClients adds the plan's clients, and demands that the log works again once faults are over.
+func (k *check) addClients(open func(p *sim.Proc) sharedlog.Log, l kit.Limits) {
 	r := k.run
 	k.patience = l.Deadline
-	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) { k.client(p, open(p), number, ops) })
+	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) { k.runClient(p, open(p), number, ops) })
 	disturb(r)
 	tail := r.TailOps(idle)
 	tail.Budget = l.Budget
@@ -66,8 +66,8 @@ func (k *check) clients(open func(p *sim.Proc) sharedlog.Log, l kit.Limits) {
 	}.After(tail))
 }
 
-// client does operations one after the other.
-func (k *check) client(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis.Op) {
+// runClient does operations one after the other.
+func (k *check) runClient(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis.Op) {
 	boot, trimmed := p.Elapsed(), sharedlog.Position(0)
 	for i, op := range ops {
 		if op.At < boot {
@@ -79,11 +79,11 @@ func (k *check) client(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis
 		}
 		switch op.Kind {
 		case "append", "append-next":
-			k.append(p, log, op.Kind == "append-next", records(client, i, kit.Number(op.Arg)))
+			k.appendEntry(p, log, op.Kind == "append-next", entryRecords(client, i, kit.Number(op.Arg)))
 		case "read":
-			k.read(p, log, sharedlog.Position(kit.Number(op.Arg)), trimmed)
+			k.readPosition(p, log, sharedlog.Position(kit.Number(op.Arg)), trimmed)
 		case "tail":
-			k.tail(p, log)
+			k.readTail(p, log)
 		case "trim", "trim-tail":
 			// A writer whose position is trimmed does not know what became of its entry. Once faults are over, all should know.
 			if op.At+3*k.patience > k.run.Plan.Duration {
@@ -95,9 +95,9 @@ func (k *check) client(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis
 					continue // the wait has lasted into the quiet tail, whose appends must not be trimmed under their writers
 				}
 			}
-			trimmed = max(trimmed, k.trim(p, log, before))
+			trimmed = max(trimmed, k.trimLog(p, log, before))
 		case "refuse":
-			k.refuse(log, op.Arg)
+			k.sendInvalidRequest(log, op.Arg)
 		}
 	}
 	for i := range k.run.TailSeconds(p) {
@@ -106,12 +106,12 @@ func (k *check) client(p *sim.Proc, log sharedlog.Log, client int, ops []nemesis
 		if i == 0 && k.latest[p.ID()]+1 < k.trimming {
 			_, _ = log.Tail()
 		}
-		k.append(p, log, false, records(client, len(ops)+i, 2))
+		k.appendEntry(p, log, false, entryRecords(client, len(ops)+i, 2))
 	}
 }
 
-// records are those of one entry: c3.17, c3.17/1, and so on.
-func records(client, seq, n int) []string {
+// entryRecords are those of one entry: c3.17, c3.17/1, and so on.
+func entryRecords(client, seq, n int) []string {
 	first := "c" + strconv.Itoa(client) + "." + strconv.Itoa(seq+1)
 	list := []string{first}
 	for i := 1; i < n; i++ {
@@ -120,8 +120,8 @@ func records(client, seq, n int) []string {
 	return list
 }
 
-// producer tells of the first record of an entry who made it, and as which.
-func producer(text string) (client, seq uint64) {
+// parseProducer tells of the first record of an entry who made it, and as which.
+func parseProducer(text string) (client, seq uint64) {
 	c, s, ok := strings.Cut(strings.TrimPrefix(text, "c"), ".")
 	if !ok {
 		return 0, 0
@@ -135,8 +135,8 @@ const holePrefix = "hole "
 
 func isHole(said string) bool { return strings.HasPrefix(said, holePrefix) }
 
-// text is what an entry says: its first record, if the others are exactly those that were appended with it.
-func (k *check) text(at sharedlog.Position, e *sharedlog.Entry) string {
+// entryText is what an entry says: its first record, if the others are exactly those that were appended with it.
+func (k *check) entryText(at sharedlog.Position, e *sharedlog.Entry) string {
 	if e.Filled() {
 		return holePrefix + strconv.FormatUint(uint64(at), 10)
 	}
@@ -152,8 +152,8 @@ func (k *check) text(at sharedlog.Position, e *sharedlog.Entry) string {
 	return first
 }
 
-// end ends an operation of the history, and returns whether it has succeeded. To hear that others were faster is an answer, too.
-func end(op sim.Operation, err error, output any) bool {
+// completeOp ends an operation of the history, and returns whether it has succeeded. To hear that others were faster is an answer, too.
+func completeOp(op sim.Operation, err error, output any) bool {
 	switch {
 	case err == nil:
 		op.OK(output)
@@ -167,7 +167,7 @@ func end(op sim.Operation, err error, output any) bool {
 	return err == nil
 }
 
-func (k *check) append(p *sim.Proc, log sharedlog.Log, conditional bool, records []string) {
+func (k *check) appendEntry(p *sim.Proc, log sharedlog.Log, conditional bool, records []string) {
 	next := sharedlog.Position(0)
 	if conditional {
 		var err error
@@ -190,8 +190,8 @@ func (k *check) append(p *sim.Proc, log sharedlog.Log, conditional bool, records
 		at, err = log.Append(records...)
 	}
 	switch {
-	case end(op, err, at):
-		k.appended(at, next, records[0])
+	case completeOp(op, err, at):
+		k.recordAppend(at, next, records[0])
 		k.latest[p.ID()] = at
 	case !errors.Is(err, sharedlog.ErrUnsure):
 		k.refused[records[0]] = true
@@ -202,9 +202,9 @@ func (k *check) append(p *sim.Proc, log sharedlog.Log, conditional bool, records
 	}
 }
 
-// read reads a position, of a log that the client has trimmed below another one.
-func (k *check) read(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Position) {
-	acked := k.reached()
+// readPosition reads a position, of a log that the client has trimmed below another one.
+func (k *check) readPosition(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Position) {
+	acked := k.lastKnownPosition()
 	op := p.Op(Op{Kind: "read", At: at})
 	e, err := log.Read(at)
 	if errors.Is(err, sharedlog.ErrEnd) {
@@ -219,12 +219,12 @@ func (k *check) read(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Posit
 		op.OK("trimmed")
 		return
 	}
-	if end(op, err, e) {
+	if completeOp(op, err, e) {
 		k.kept.Check(at >= trimmed, func() string {
 			return fmt.Sprintf("%d was read by a client that had trimmed everything below %d", at, trimmed)
 		})
-		said := k.text(at, e)
-		k.tells(at, said)
+		said := k.entryText(at, e)
+		k.recordObservation(at, said)
 		if at < k.frontier() {
 			k.log.Read(sim.Nobody, uint64(at), said)
 		} else { // no reader has come so far, but they will
@@ -233,11 +233,11 @@ func (k *check) read(p *sim.Proc, log sharedlog.Log, at, trimmed sharedlog.Posit
 	}
 }
 
-func (k *check) tail(p *sim.Proc, log sharedlog.Log) {
-	acked := k.reached()
+func (k *check) readTail(p *sim.Proc, log sharedlog.Log) {
+	acked := k.lastKnownPosition()
 	op := p.Op(Op{Kind: "tail"})
 	next, err := log.Tail()
-	if end(op, err, next) {
+	if completeOp(op, err, next) {
 		k.isEnd(next, acked)
 	}
 }
@@ -250,14 +250,14 @@ func (k *check) awaitReaders(p *sim.Proc) sharedlog.Position {
 	return k.frontier()
 }
 
-// trim drops what some reader has read already, and returns below what; 0 if that is not certain.
-func (k *check) trim(p *sim.Proc, log sharedlog.Log, before sharedlog.Position) sharedlog.Position {
+// trimLog drops what some reader has read already, and returns below what; 0 if that is not certain.
+func (k *check) trimLog(p *sim.Proc, log sharedlog.Log, before sharedlog.Position) sharedlog.Position {
 	read, trim := k.frontier(), Op{Kind: "trim", At: before}
 	k.trimming = max(k.trimming, before)
 	op := p.Op(trim)
 	err := log.Trim(before)
 	k.checkAccepted(trim, err)
-	if !end(op, err, nil) {
+	if !completeOp(op, err, nil) {
 		return 0
 	}
 	k.trimmed = max(k.trimmed, before)
@@ -273,8 +273,8 @@ func (k *check) trim(p *sim.Proc, log sharedlog.Log, before sharedlog.Position) 
 	return before
 }
 
-// refuse asks for what there is not.
-func (k *check) refuse(log sharedlog.Log, wrong string) {
+// sendInvalidRequest asks for what there is not.
+func (k *check) sendInvalidRequest(log sharedlog.Log, wrong string) {
 	const far = 1 << 40
 	var err, want error
 	switch wrong {

@@ -25,8 +25,8 @@ var copysets = &harness.Scenario{
 	},
 	Facts:  []string{"Recovered", "EpochRefused", "Dropped", "Stopped"},
 	Build:  buildCopysets,
-	Judge:  judge,
-	Floors: floors(100),
+	Judge:  checkFinalState,
+	Floors: logFloors(100),
 }
 
 const (
@@ -35,7 +35,7 @@ const (
 )
 
 func copysetSpace() nemesis.Space {
-	s := withExtremes(space("sharedlog/copysets"))
+	s := withExtremes(newSpace("sharedlog/copysets"))
 	s.Nodes = nemesis.Range[int]{Min: fewestWithCopysets, Max: fewestWithCopysets + 2}
 	s.Facts = []string{"Stored", "EpochSealed", "Installed", "Recovery"}
 	return s
@@ -50,7 +50,7 @@ func buildCopysets(r *harness.Run) {
 		Copies: copiesOf(r, 2+int(d.Below(uint64(len(storage)-1)/2)), len(storage)),
 		Retry:  l.Retry, Deadline: l.Deadline, Patient: r.Plan.Duration,
 	}
-	k := watch(r, false)
+	k := newCheck(r, false)
 	watchCopysets(r)
 	open := func(p *sim.Proc) sharedlog.Log { return sharedlog.NewCopysetClient(p, c) }
 	r.AddServers(func(id sim.NodeID) sim.Node {
@@ -60,12 +60,12 @@ func buildCopysets(r *harness.Run) {
 		case n <= 1+sequencers:
 			return sim.Spawn(func(p *sim.Proc) { sharedlog.RunSequencer(p, c) })
 		case n > r.Plan.Nodes-followers:
-			return sim.Spawn(func(p *sim.Proc) { k.follow(p, open(p)) })
+			return sim.Spawn(func(p *sim.Proc) { k.followLog(p, open(p)) })
 		default:
 			return sharedlog.NewCopysetNode()
 		}
 	})
-	k.clients(open, l)
+	k.addClients(open, l)
 	k.watchCopyCounts(c)
 }
 

@@ -19,17 +19,17 @@ var corfu = &harness.Scenario{
 	Name:   "sharedlog/corfu",
 	Words:  words,
 	Doc:    "A CORFU log whose clients write directly to storage nodes: holes are filled, epochs are sealed, and no append is lost.",
-	Space:  withExtremes(space("sharedlog/corfu")),
+	Space:  withExtremes(newSpace("sharedlog/corfu")),
 	Tail:   8 * time.Second,
-	Fits:   fits,
+	Fits:   validatePlan,
 	Facts:  []string{"Recovered", "EpochRefused", "Replaced", "Dropped", "Stopped"},
 	Build:  func(r *harness.Run) { buildCorfu(r, false) },
-	Judge:  judge,
-	Floors: floors(150),
+	Judge:  checkFinalState,
+	Floors: logFloors(150),
 }
 
-// floors are what a shared log reaches.
-func floors(read int64) []harness.Floor {
+// logFloors are what a shared log reaches.
+func logFloors(read int64) []harness.Floor {
 	return []harness.Floor{
 		{Count: "ok", Least: 60}, {Count: "clients", Least: 3}, {Count: "crashes", Least: 3}, {Count: "epochs", Least: 3},
 		{Count: "entries read", Least: read}, {Count: "virtual ms", Least: 30_000},
@@ -41,11 +41,11 @@ var skippedHoles = &harness.Scenario{
 	Words:   words,
 	Doc:     "A demonstration: readers that skip a hole without filling it miss the entry that its writer stores later.",
 	Anomaly: kit.Always(holesStay),
-	Space:   space("sharedlog/skipped-holes"),
+	Space:   newSpace("sharedlog/skipped-holes"),
 	Tail:    8 * time.Second,
-	Fits:    fits,
+	Fits:    validatePlan,
 	Build:   func(r *harness.Run) { buildCorfu(r, true) },
-	Judge:   judge,
+	Judge:   checkFinalState,
 }
 
 // followers are the last nodes of a cluster. They read the whole log, under the same faults as those that keep it.
@@ -54,7 +54,7 @@ const followers = 2
 // fewest is Auxiliary, two storage nodes, and the followers.
 const fewest = 3 + followers
 
-func fits(p nemesis.Plan) error {
+func validatePlan(p nemesis.Plan) error {
 	if p.Nodes < fewest {
 		return fmt.Errorf("nodes: at least %d are required, not %d: one for the projection, two for storage, and %d readers",
 			fewest, p.Nodes, followers)
@@ -69,16 +69,16 @@ func buildCorfu(r *harness.Run, skipHoles bool) {
 	l := syncedLimits(r.Plan)
 	c.Retry, c.Writing, c.Mend = l.Retry, d.Between(0, l.Retry), d.Between(l.Retry, 2*time.Second)
 	c.Deadline, c.Patient, c.SkipHoles = l.Deadline, r.Plan.Duration, skipHoles
-	k := watch(r, skipHoles)
+	k := newCheck(r, skipHoles)
 	watchStorage(r)
 	open := func(p *sim.Proc) sharedlog.Log { return sharedlog.NewClient(p, c) }
 	r.AddServers(func(id sim.NodeID) sim.Node {
 		if int(id) > r.Plan.Nodes-followers {
-			return sim.Spawn(func(p *sim.Proc) { k.follow(p, open(p)) })
+			return sim.Spawn(func(p *sim.Proc) { k.followLog(p, open(p)) })
 		}
 		return c.NewKeeper(id)
 	})
-	k.clients(open, l)
+	k.addClients(open, l)
 	if !skipHoles {
 		k.watchChains()
 	}

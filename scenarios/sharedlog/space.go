@@ -19,9 +19,9 @@ import (
 var ops = []nemesis.OpKind{
 	{Kind: "append", Weight: 20, Arg: kit.UpTo(4)},
 	{Kind: "append-next", Weight: 5, Arg: kit.UpTo(4)},
-	{Kind: "read", Weight: 4, Arg: anywhere},
+	{Kind: "read", Weight: 4, Arg: drawPosition},
 	{Kind: "tail", Weight: 3},
-	{Kind: "trim", Weight: 3, Arg: anywhere},
+	{Kind: "trim", Weight: 3, Arg: drawPosition},
 	{Kind: "refuse", Weight: 1, Arg: kit.OneOf(wrongs), Fails: true},
 	{Kind: "restart", Weight: 2, Arg: kit.Downtime},
 	{Kind: "pause", Weight: 4, Arg: kit.Downtime},
@@ -44,9 +44,9 @@ func copiesOf(r *harness.Run, usual, storage int) int {
 	return usual
 }
 
-// space has clients that are as far from the log as its nodes are from each other. Disks keep what they have synced: they lose or
+// newSpace has clients that are as far from the log as its nodes are from each other. Disks keep what they have synced: they lose or
 // tear no more than that, and are slow or fail, until somebody reboots the node.
-func space(name string) nemesis.Space {
+func newSpace(name string) nemesis.Space {
 	s := nemesis.DefaultSpace(name)
 	s.Nodes = nemesis.Range[int]{Min: fewest, Max: 9}
 	s.OpKinds = ops
@@ -70,7 +70,7 @@ func space(name string) nemesis.Space {
 	return s.OnAnyDisk()
 }
 
-func anywhere(_ nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
+func drawPosition(_ nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
 	return strconv.Itoa(1 + below(1+len(earlier)))
 }
 

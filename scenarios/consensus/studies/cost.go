@@ -55,8 +55,8 @@ func newCost(f *pflag.FlagSet) func() (*measure.Design, error) {
 					return nil, fmt.Errorf("--members: %d is out of range; use 3 to 25", n)
 				}
 				d.Cases = append(d.Cases, measure.Case{
-					Words: []string{p.Name, strconv.Itoa(n)}, Series: p.Name, X: float64(n), Published: published(p.Name, n),
-					Run: func(seed uint64) (measure.Sample, error) { return repeat(p.Members, n, seed, *trials) },
+					Words: []string{p.Name, strconv.Itoa(n)}, Series: p.Name, X: float64(n), Published: publishedCost(p.Name, n),
+					Run: func(seed uint64) (measure.Sample, error) { return runTrials(p.Members, n, seed, *trials) },
 				})
 			}
 		}
@@ -64,8 +64,8 @@ func newCost(f *pflag.FlagSet) func() (*measure.Design, error) {
 	}
 }
 
-// published is what the papers say of messages and delays.
-func published(protocol string, members int) []float64 {
+// publishedCost is what the papers say of messages and delays.
+func publishedCost(protocol string, members int) []float64 {
 	n := float64(members)
 	switch protocol {
 	case "raft", "paxos", "vr", "vr-memory", "backups": // one round trip between the leader and all others, and one with the client
@@ -94,12 +94,12 @@ type trial struct {
 	down             time.Duration
 }
 
-func repeat(p group.Protocol, members int, seed uint64, trials int) (measure.Sample, error) {
+func runTrials(p group.Protocol, members int, seed uint64, trials int) (measure.Sample, error) {
 	seeds := sim.NewStream(seed, "trials")
 	var sum trial
 	down := make([]float64, trials)
 	for i := range down {
-		t, err := run(p, members, seeds.Next())
+		t, err := runTrial(p, members, seeds.Next())
 		if err != nil {
 			return measure.Sample{}, err
 		}
@@ -113,8 +113,8 @@ func repeat(p group.Protocol, members int, seed uint64, trials int) (measure.Sam
 	return measure.Sample{Values: []float64{sum.messages / n, sum.delays / n, float64(sum.lost) / n, down[trials/2], down[trials*99/100]}}, nil
 }
 
-func run(p group.Protocol, members int, seed uint64) (t trial, err error) {
-	c := start(p, members, seed)
+func runTrial(p group.Protocol, members int, seed uint64) (t trial, err error) {
+	c := startCluster(p, members, seed)
 	defer c.Close()
 	const idle = 500 * time.Millisecond
 	c.RunUntil(busy.Add(-idle))
@@ -122,7 +122,7 @@ func run(p group.Protocol, members int, seed uint64) (t trial, err error) {
 	c.RunUntil(busy - 1)
 	background := float64(*c.network.messages-before) / float64(idle)
 	before = *c.network.messages
-	c.await(1 + steady)
+	c.awaitAnswers(1 + steady)
 	took := c.Now().Sub(busy)
 	t.messages = (float64(*c.network.messages-before) - background*float64(took)) / steady
 	t.delays = float64(took) / steady / float64(delay)
@@ -134,11 +134,11 @@ func run(p group.Protocol, members int, seed uint64) (t trial, err error) {
 	c.RunUntil(fails.Add(100 * time.Millisecond))
 	c.Crash(c.leader)
 	heal()
-	answers := c.answers()
-	c.await(answers + 1)
+	answers := c.countAnswers()
+	c.awaitAnswers(answers + 1)
 	t.down = c.Now().Sub(c.History()[answers-1].Ended)
 	c.RunUntil(clock.Time(lookBack + time.Second))
-	t.lost, err = c.lost()
+	t.lost, err = c.countLostWrites()
 	return t, err
 }
 
@@ -165,8 +165,8 @@ func (c counting) Send(p *sim.Packet) {
 	c.Network.Send(p)
 }
 
-// answers is how many the client has.
-func (c *cluster) answers() int {
+// countAnswers is how many the client has.
+func (c *cluster) countAnswers() int {
 	history := c.History()
 	if n := len(history); n > 0 && history[n-1].Outcome == sim.Pending {
 		return n - 1
@@ -174,14 +174,14 @@ func (c *cluster) answers() int {
 	return len(history)
 }
 
-// await runs the cluster until the client has so many answers, or has waited in vain.
-func (c *cluster) await(answers int) {
-	for c.answers() < answers && c.Now() < clock.Time(lookBack) {
+// awaitAnswers runs the cluster until the client has so many answers, or has waited in vain.
+func (c *cluster) awaitAnswers(answers int) {
+	for c.countAnswers() < answers && c.Now() < clock.Time(lookBack) {
 		c.Step()
 	}
 }
 
-func start(p group.Protocol, n int, seed uint64) *cluster {
+func startCluster(p group.Protocol, n int, seed uint64) *cluster {
 	link := netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: delay, Max: delay}}
 	c := &cluster{network: counting{netsim.New(seed, netsim.Config{Link: link}), n, new(int)}}
 	c.World = sim.New(sim.Config{
@@ -198,7 +198,7 @@ func start(p group.Protocol, n int, seed uint64) *cluster {
 		c.Add(func(sim.NodeID) sim.Node { return p.Node(o) })
 	}
 	c.Add(func(sim.NodeID) sim.Node {
-		return replicated.NewClient(replicated.ClientConfig{Servers: c.members, Calls: calls(), Retry: 20 * delay, Backoff: delay, Deadline: time.Minute})
+		return replicated.NewClient(replicated.ClientConfig{Servers: c.members, Calls: trialCalls(), Retry: 20 * delay, Backoff: delay, Deadline: time.Minute})
 	})
 	if p.Beside != nil {
 		c.Add(func(sim.NodeID) sim.Node { return p.Beside(o) })
@@ -211,9 +211,9 @@ func start(p group.Protocol, n int, seed uint64) *cluster {
 	return c
 }
 
-// calls are one operation to find the leader by, those that are counted, and others for as long as the leader fails. The last one reads
+// trialCalls are one operation to find the leader by, those that are counted, and others for as long as the leader fails. The last one reads
 // what they have left.
-func calls() (list []replicated.Call) {
+func trialCalls() (list []replicated.Call) {
 	write := func(at time.Duration) {
 		op := replicated.KVOp{Kind: replicated.KVAppend, Key: "a", Value: strconv.Itoa(len(list)) + ";"}
 		list = append(list, replicated.Call{At: at, Op: op})
@@ -228,8 +228,8 @@ func calls() (list []replicated.Call) {
 	return append(list, replicated.Call{At: lookBack, Op: replicated.KVOp{Kind: replicated.KVGet, Key: "a"}})
 }
 
-// lost is how many writes were acknowledged and are gone.
-func (c *cluster) lost() (int, error) {
+// countLostWrites is how many writes were acknowledged and are gone.
+func (c *cluster) countLostWrites() (int, error) {
 	history := c.History()
 	last := history[len(history)-1]
 	result, ok := last.Output.(replicated.KVResult)

@@ -63,7 +63,7 @@ func newBalance(f *pflag.FlagSet) func() (*measure.Design, error) {
 				shape := dynamo.Shape{N: *n, Partitions: *partitions, Tokens: t}
 				d.Cases = append(d.Cases, measure.Case{
 					Words: []string{strconv.Itoa(size), strconv.Itoa(t)}, Series: strconv.Itoa(size) + " nodes", X: float64(t),
-					Run: func(seed uint64) (measure.Sample, error) { return spread(shape, seed, size, *keys) },
+					Run: func(seed uint64) (measure.Sample, error) { return measureBalance(shape, seed, size, *keys) },
 				})
 			}
 		}
@@ -71,8 +71,8 @@ func newBalance(f *pflag.FlagSet) func() (*measure.Design, error) {
 	}
 }
 
-// spread puts keys on a ring, and has one more node join.
-func spread(shape dynamo.Shape, seed uint64, nodes, keys int) (measure.Sample, error) {
+// measureBalance puts keys on a ring, and has one more node join.
+func measureBalance(shape dynamo.Shape, seed uint64, nodes, keys int) (measure.Sample, error) {
 	draws := sim.NewStream(seed, "nodes")
 	var ids []sim.NodeID // places on the ring depend on them
 	for len(ids) <= nodes {

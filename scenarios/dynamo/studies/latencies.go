@@ -41,7 +41,7 @@ type mixture struct {
 }
 
 func (m mixture) draw(s *sim.Stream) time.Duration {
-	which, at := uniform(s), uniform(s)
+	which, at := drawUniform(s), drawUniform(s)
 	ms := -math.Log(at) / m.rate
 	if which < m.share {
 		ms = m.least * math.Pow(at, -1/m.shape)
@@ -49,8 +49,8 @@ func (m mixture) draw(s *sim.Stream) time.Duration {
 	return time.Duration(ms * float64(time.Millisecond))
 }
 
-// uniform is between 0 and 1, and neither of them.
-func uniform(s *sim.Stream) float64 { return (float64(s.Next()>>12) + 0.5) / (1 << 52) }
+// drawUniform is between 0 and 1, and neither of them.
+func drawUniform(s *sim.Stream) float64 { return (float64(s.Next()>>12) + 0.5) / (1 << 52) }
 
 // latencies are those of one write, and of a read after it, by owner. The paper calls them W, A, R and S.
 type latencies struct{ write, ack, read, answer []time.Duration }
@@ -75,9 +75,9 @@ func (p *profile) draw(seed, write uint64, owners int) (l latencies) {
 	return l
 }
 
-// settles is the paper's formula (section 4.1): how long after the answer to a write a read has to begin, so that one of the first r owners
+// visibilityDelay is the paper's formula (section 4.1): how long after the answer to a write a read has to begin, so that one of the first r owners
 // to answer it has the write. It is 0 if any read does.
-func (l latencies) settles(r, w int) time.Duration {
+func (l latencies) visibilityDelay(r, w int) time.Duration {
 	var acked []time.Duration
 	var owners []int
 	for i := range l.write {

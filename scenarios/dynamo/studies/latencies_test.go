@@ -45,10 +45,10 @@ func TestTheFormula(t *testing.T) {
 		return list
 	}
 	l := latencies{write: ms(5, 1, 9), ack: ms(1, 1, 1), read: ms(2, 4, 3), answer: ms(1, 1, 1)}
-	require.Equal(t, time.Millisecond, l.settles(1, 1), "the write is answered after 2 ms, and the first owner to answer a read gets both after 5")
-	require.Zero(t, l.settles(1, 2), "it is answered when that owner has it")
-	require.Equal(t, time.Millisecond, l.settles(2, 1), "the third owner has it later still")
-	require.Zero(t, l.settles(3, 1))
+	require.Equal(t, time.Millisecond, l.visibilityDelay(1, 1), "the write is answered after 2 ms, and the first owner to answer a read gets both after 5")
+	require.Zero(t, l.visibilityDelay(1, 2), "it is answered when that owner has it")
+	require.Equal(t, time.Millisecond, l.visibilityDelay(2, 1), "the third owner has it later still")
+	require.Zero(t, l.visibilityDelay(3, 1))
 }
 
 // A guess saves time, and changes nothing.
@@ -56,7 +56,7 @@ func TestSearch(t *testing.T) {
 	for _, at := range []time.Duration{1, 1000, time.Millisecond, time.Second, time.Minute} {
 		for _, guess := range []time.Duration{0, at / 2, at, 3 * at} {
 			asked := 0
-			found := search(func(after time.Duration) bool {
+			found := searchVisibility(func(after time.Duration) bool {
 				asked++
 				return after >= at
 			}, guess)
@@ -66,5 +66,5 @@ func TestSearch(t *testing.T) {
 			}
 		}
 	}
-	require.Zero(t, search(func(time.Duration) bool { return true }, time.Second))
+	require.Zero(t, searchVisibility(func(time.Duration) bool { return true }, time.Second))
 }

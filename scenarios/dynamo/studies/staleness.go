@@ -100,7 +100,7 @@ func stalenessTimes() (list []float64) {
 func stalenessCases(p *profile, q quorum, after []time.Duration, writes int) []measure.Case {
 	words := []string{p.name, strconv.Itoa(q.n), strconv.Itoa(q.r), strconv.Itoa(q.w)}
 	store := measure.Case{Words: append(slices.Clone(words), "store"), Series: strings.Join(words, " "), Run: func(seed uint64) (measure.Sample, error) {
-		settled, err := q.settle(p, seed, writes)
+		settled, err := q.measureVisibility(p, seed, writes)
 		if err != nil {
 			return measure.Sample{}, err
 		}
@@ -118,7 +118,7 @@ func stalenessCases(p *profile, q quorum, after []time.Duration, writes int) []m
 	formula := measure.Case{Words: append(words, "formula"), Series: store.Series + ", formula", Run: func(seed uint64) (measure.Sample, error) {
 		settled := make([]time.Duration, writes)
 		for i := range settled {
-			settled[i] = p.draw(seed, uint64(i), q.n).settles(q.r, q.w)
+			settled[i] = p.draw(seed, uint64(i), q.n).visibilityDelay(q.r, q.w)
 		}
 		return stalenessSample(settled, after), nil
 	}}

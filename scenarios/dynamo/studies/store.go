@@ -22,10 +22,10 @@ const (
 // quorum is a store's choice.
 type quorum struct{ n, r, w int }
 
-// settle has a store of models/dynamo do so many writes, and finds out how long after the answer to each a read has to begin to find it.
+// measureVisibility has a store of models/dynamo do so many writes, and finds out how long after the answer to each a read has to begin to find it.
 //
 // Clients ask nodes that own nothing, as in the paper: one coordinates writes, and the other one reads.
-func (q quorum) settle(p *profile, seed uint64, writes int) (settled []time.Duration, err error) {
+func (q quorum) measureVisibility(p *profile, seed uint64, writes int) (settled []time.Duration, err error) {
 	var owners []sim.NodeID
 	for i := range q.n {
 		owners = append(owners, sim.NodeID(i+1))
@@ -61,7 +61,7 @@ func (q quorum) settle(p *profile, seed uint64, writes int) (settled []time.Dura
 			}
 			for i := range writes {
 				network.latencies = p.draw(seed, uint64(i), q.n)
-				settled = append(settled, search(finds, network.settles(q.r, q.w)))
+				settled = append(settled, searchVisibility(finds, network.visibilityDelay(q.r, q.w)))
 			}
 		})
 	})
@@ -75,9 +75,9 @@ func (q quorum) settle(p *profile, seed uint64, writes int) (settled []time.Dura
 	return settled, nil
 }
 
-// search returns the time from which on reads find a write, within a few thousandths. The write is repeated for each read, and its messages take
+// searchVisibility returns the time from which on reads find a write, within a few thousandths. The write is repeated for each read, and its messages take
 // as long each time. The guess only saves time: if it is right, three reads are enough.
-func search(finds func(after time.Duration) bool, guess time.Duration) time.Duration {
+func searchVisibility(finds func(after time.Duration) bool, guess time.Duration) time.Duration {
 	if finds(0) {
 		return 0
 	}

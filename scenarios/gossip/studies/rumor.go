@@ -95,7 +95,7 @@ rumor begins sends it to all others once.`,
 			}
 			add := func(name, series string, c gossip.RumorConfig) *measure.Case {
 				d.Cases = append(d.Cases, measure.Case{Words: []string{name}, Series: series, X: float64(c.K), Run: func(seed uint64) (measure.Sample, error) {
-					e := spread(&c, loss, seed, true)
+					e := spreadRumor(&c, loss, seed, true)
 					return measure.Sample{Values: []float64{e.residue(), float64(e.sent) / float64(c.Sites), e.average(), float64(e.last)}}, nil
 				}})
 				return &d.Cases[len(d.Cases)-1]
@@ -169,7 +169,7 @@ that tell it (Karp et al., "Randomized Rumor Spreading", FOCS 2000).`,
 					d.Cases = append(d.Cases, measure.Case{
 						Words: []string{variant, strconv.Itoa(n)}, Series: variant, X: float64(n),
 						Run: func(seed uint64) (measure.Sample, error) {
-							e := spread(&c, 0, seed, false)
+							e := spreadRumor(&c, 0, seed, false)
 							return measure.Sample{Values: []float64{float64(e.last), float64(e.sent) / float64(n), float64(e.messages) / float64(n)}}, nil
 						},
 					})
@@ -209,7 +209,7 @@ contacts; with a = 2 it has of the order of log n, and the time is still polylog
 						Words: []string{strconv.Itoa(a), strconv.Itoa(n)}, Series: fmt.Sprintf("a = %d", a), X: float64(n),
 						Run: func(seed uint64) (measure.Sample, error) {
 							c := gossip.RumorConfig{Sites: n, Push: true, Pull: true, Cycle: gossipCycle, Aligned: true, Topology: gossip.NewSpatial(n, a)}
-							e := spread(&c, 0, seed, false)
+							e := spreadRumor(&c, 0, seed, false)
 							return measure.Sample{Values: []float64{e.perCycle(e.middle), e.perCycle(e.hops) / float64(n-1), float64(e.last)}}, nil
 						},
 					})
@@ -325,8 +325,8 @@ func (t teller) Start(env sim.Env) {
 	t.Tell(env, t.rumor)
 }
 
-// spread has one rumor spread from site 1 until all have lost interest in it, or all know it.
-func spread(c *gossip.RumorConfig, loss sim.PPM, seed uint64, toTheEnd bool) *epidemic {
+// spreadRumor has one rumor spread from site 1 until all have lost interest in it, or all know it.
+func spreadRumor(c *gossip.RumorConfig, loss sim.PPM, seed uint64, toTheEnd bool) *epidemic {
 	e := &epidemic{config: c, loss: loss, draws: sim.NewStream(seed, "lost messages")}
 	w := sim.New(sim.Config{Seed: seed, Network: e, MaxSteps: 1 << 40})
 	defer w.Close()

@@ -130,16 +130,16 @@ func (p scuttlebuttStudy) run(seed uint64, order gossip.ScuttleOrder, flow bool)
 		}
 	}
 	r.staleness = checkers.NewStaleness[int](checkers.NewSet(nil), 0, c.Sites...)
-	r.watch()
+	r.watchStep()
 	for range p.sites {
 		id := r.world.Add(func(sim.NodeID) sim.Node { return gossip.NewScuttleSite(c) })
-		r.world.At(0, func() { r.later(id) })
+		r.world.At(0, func() { r.scheduleUpdate(id) })
 	}
-	return r.measure()
+	return r.sampleStaleness()
 }
 
-// watch feeds the staleness from what sites learn.
-func (r *scuttlebuttRun) watch() {
+// watchStep feeds the staleness from what sites learn.
+func (r *scuttlebuttRun) watchStep() {
 	r.world.Watch(func(s *sim.Step) {
 		f, ok := s.Payload.(gossip.ScuttleLearned)
 		if !ok {
@@ -156,8 +156,8 @@ func (r *scuttlebuttRun) watch() {
 	})
 }
 
-// later has a site update a random key after a while, and again and again.
-func (r *scuttlebuttRun) later(id sim.NodeID) {
+// scheduleUpdate has a site update a random key after a while, and again and again.
+func (r *scuttlebuttRun) scheduleUpdate(id sim.NodeID) {
 	now := r.world.Now()
 	rate := r.rate
 	if s := time.Duration(now).Seconds(); s >= scuttlebuttFrom && s < scuttlebuttUntil {
@@ -168,12 +168,12 @@ func (r *scuttlebuttRun) later(id sim.NodeID) {
 		r.world.Do(id, func(env sim.Env) {
 			r.world.Node(id).(*gossip.ScuttleSite).Update(env, int(r.draws.Below(uint64(r.keys))), "")
 		})
-		r.later(id)
+		r.scheduleUpdate(id)
 	})
 }
 
-// measure looks once a second.
-func (r *scuttlebuttRun) measure() measure.Sample {
+// sampleStaleness looks once a second.
+func (r *scuttlebuttRun) sampleStaleness() measure.Sample {
 	var trace []float64
 	var worst, mean float64
 	backlog, recovery := math.NaN(), math.NaN()

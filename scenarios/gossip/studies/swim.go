@@ -157,7 +157,7 @@ func swimDesign(base swimTrial, axis swimAxis, detectors []string) (*measure.Des
 			if t.paused > t.members-2 && base.paused == 0 {
 				continue // a small group has fewer of them
 			}
-			if err := t.check(); err != nil {
+			if err := t.validate(); err != nil {
 				return nil, err
 			}
 			d.Cases = append(d.Cases, measure.Case{
@@ -171,7 +171,7 @@ func swimDesign(base swimTrial, axis swimAxis, detectors []string) (*measure.Des
 	return d, nil
 }
 
-func (t *swimTrial) check() error {
+func (t *swimTrial) validate() error {
 	switch {
 	case t.members < 3 || t.members > 1000:
 		return fmt.Errorf("--members: %d is out of range; use 3 to 1000", t.members)
@@ -223,11 +223,11 @@ func (t *swimTrial) run(seed uint64) (measure.Sample, error) {
 	victim := sim.NodeID(t.members)
 	begin, end := clock.Time(swimWarm), clock.Time(swimWarm+swimMinute)
 	stop := end.Add(swimWait)
-	t.pause(w, net, seed, begin, stop)
+	t.pauseMembers(w, net, seed, begin, stop)
 
 	s := swimCount{first: math.NaN(), all: math.NaN(), crash: end, victim: victim, paused: sim.NodeID(t.paused), knows: make([]bool, t.members+1)}
 	s.left = t.members - t.paused - 1
-	w.Watch(s.watch)
+	w.Watch(s.watchStep)
 	w.RunUntil(begin)
 	s.counting = true
 	sent := w.Count(sim.KindDeliver) + w.Count(sim.KindDrop)
@@ -237,7 +237,7 @@ func (t *swimTrial) run(seed uint64) (measure.Sample, error) {
 	w.Crash(victim)
 	for id := sim.NodeID(t.paused + 1); id < victim; id++ { // who takes it for dead already
 		if w.Node(id).(*gossip.Swim).State(victim).Status == gossip.SwimDead {
-			s.found(id, end)
+			s.recordDetection(id, end)
 		}
 	}
 	for s.left > 0 && w.Now() < stop {
@@ -252,8 +252,8 @@ func (t *swimTrial) run(seed uint64) (measure.Sample, error) {
 	}}, nil
 }
 
-// pause has the first members stand still for stretches, each by itself.
-func (t *swimTrial) pause(w *sim.World, net *netsim.Network, seed uint64, begin, stop clock.Time) {
+// pauseMembers has the first members stand still for stretches, each by itself.
+func (t *swimTrial) pauseMembers(w *sim.World, net *netsim.Network, seed uint64, begin, stop clock.Time) {
 	for id := sim.NodeID(1); int(id) <= t.paused; id++ {
 		d := sim.NewStream(seed, "paused", uint64(id))
 		at := begin.Add(d.Between(0, t.between))
@@ -288,12 +288,12 @@ type swimCount struct {
 	first, all float64
 }
 
-func (s *swimCount) watch(step *sim.Step) {
+func (s *swimCount) watchStep(step *sim.Step) {
 	switch f := step.Payload.(type) {
 	case gossip.SwimConfirmedDead:
-		s.dead(step, f.Member)
+		s.recordDeath(step, f.Member)
 	case gossip.SwimTakenDead:
-		s.dead(step, f.Member)
+		s.recordDeath(step, f.Member)
 	case gossip.SwimDoubted:
 		if s.counting {
 			s.doubted++
@@ -304,11 +304,11 @@ func (s *swimCount) watch(step *sim.Step) {
 	}
 }
 
-func (s *swimCount) dead(step *sim.Step, id sim.NodeID) {
+func (s *swimCount) recordDeath(step *sim.Step, id sim.NodeID) {
 	switch {
 	case step.At >= s.crash:
 		if id == s.victim {
-			s.found(step.Node, step.At)
+			s.recordDetection(step.Node, step.At)
 		}
 	case s.counting && id > s.paused:
 		s.falsely++
@@ -318,8 +318,8 @@ func (s *swimCount) dead(step *sim.Step, id sim.NodeID) {
 	}
 }
 
-// found is that a member takes the victim for dead. Those that are paused do not count.
-func (s *swimCount) found(by sim.NodeID, at clock.Time) {
+// recordDetection is that a member takes the victim for dead. Those that are paused do not count.
+func (s *swimCount) recordDetection(by sim.NodeID, at clock.Time) {
 	if by <= s.paused || s.knows[by] {
 		return
 	}

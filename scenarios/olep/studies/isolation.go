@@ -98,7 +98,7 @@ func newIsolation(f *pflag.FlagSet) func() (*measure.Design, error) {
 		for bin := range isolationBins(*window) {
 			d.Plot.Times = append(d.Plot.Times, (time.Duration(bin)*isolationBin + isolationBin/2 - isolationBefore).Seconds())
 		}
-		healthy := memo(base.run)
+		healthy := memoize(base.run)
 		for _, variant := range *variants {
 			if !slices.Contains(isolationVariants, variant) {
 				return nil, fmt.Errorf("--variant: unknown variant %q; choose from %s", variant, strings.Join(isolationVariants, ", "))
@@ -161,7 +161,7 @@ func (t isolationTrial) run(seed uint64) (*isolated, error) {
 		}
 	}
 	r.world.RunUntil(begin)
-	t.spoil(r, last)
+	t.degradePartition(r, last)
 	stop := end.Add(isolationDrain)
 	if !r.world.RunUntil(stop) {
 		return nil, r.world.Violation()
@@ -185,8 +185,8 @@ func (t isolationTrial) run(seed uint64) (*isolated, error) {
 	return m, nil
 }
 
-// spoil does to a partition what the trial says.
-func (t isolationTrial) spoil(r *payRun, part int) {
+// degradePartition does to a partition what the trial says.
+func (t isolationTrial) degradePartition(r *payRun, part int) {
 	switch t.wrong {
 	case "dead":
 		r.world.Crash(r.brokers[part])

@@ -105,8 +105,8 @@ func (t payTrial) start(seed uint64) *payRun {
 		return disksim.New(seed, id, disksim.Config{SyncMin: paySyncMin, SyncMax: paySyncMax})
 	}})
 	r.on = func(payEvent, *payUnder, clock.Time) {}
-	r.open()
-	r.world.Watch(r.watch)
+	r.openAccounts()
+	r.world.Watch(r.watchStep)
 	cluster := olep.Cluster{Partitions: t.partitions, Hosts: func(part int) []sim.NodeID {
 		part = max(part, 0) // the Coordinator is somewhere
 		return r.brokers[part : part+1]
@@ -120,10 +120,10 @@ func (t payTrial) start(seed uint64) *payRun {
 		r.world.Add(func(id sim.NodeID) sim.Node { return olep.NewBroker(id, broker) })
 	}
 	for part := range t.partitions {
-		r.executors = append(r.executors, r.follow(client, "executor", part, olep.Executor{Bank: r.bank}, false))
-		r.forwarders = append(r.forwarders, r.follow(client, "forwarder", part, olep.Forwarder{Bank: r.bank}, !t.inTurn))
+		r.executors = append(r.executors, r.addFollower(client, "executor", part, olep.Executor{Bank: r.bank}, false))
+		r.forwarders = append(r.forwarders, r.addFollower(client, "forwarder", part, olep.Forwarder{Bank: r.bank}, !t.inTurn))
 		r.cashiers = append(r.cashiers, &cashier{run: r, part: part, draws: sim.NewStream(seed, "cashier", uint64(part))})
-		r.cashiers[part].open()
+		r.cashiers[part].startClients()
 		r.world.Add(func(sim.NodeID) sim.Node {
 			return sim.Spawn(func(p *sim.Proc) { r.cashiers[part].serve(p, client) })
 		})
@@ -131,8 +131,8 @@ func (t payTrial) start(seed uint64) *payRun {
 	return r
 }
 
-// open opens the accounts: nobody ever has too little.
-func (r *payRun) open() {
+// openAccounts opens the accounts: nobody ever has too little.
+func (r *payRun) openAccounts() {
 	const plenty = 1 << 40
 	for part := range r.partitions {
 		fees := olep.Fees
@@ -152,8 +152,8 @@ func (r *payRun) open() {
 	}
 }
 
-// follow adds a node that follows a partition. It may write to all partitions side by side.
-func (r *payRun) follow(client olep.ClientConfig, name string, part int, p olep.Processor, lanes bool) sim.NodeID {
+// addFollower adds a node that follows a partition. It may write to all partitions side by side.
+func (r *payRun) addFollower(client olep.ClientConfig, name string, part int, p olep.Processor, lanes bool) sim.NodeID {
 	c := olep.SubscriberConfig{
 		ClientConfig: client, Name: name, Partition: part, Processor: p, Work: r.work, Max: payBatch, Idle: payIdle,
 	}
@@ -165,8 +165,8 @@ func (r *payRun) follow(client olep.ClientConfig, name string, part int, p olep.
 	})
 }
 
-// watch learns in which balances payments count.
-func (r *payRun) watch(s *sim.Step) {
+// watchStep learns in which balances payments count.
+func (r *payRun) watchStep(s *sim.Step) {
 	f, ok := s.Payload.(olep.PaymentPosted)
 	if !ok {
 		return
@@ -186,30 +186,30 @@ func (r *payRun) watch(s *sim.Step) {
 	}
 	if u.left == 0 {
 		r.on(payComplete, u, s.At)
-		r.over(u, !r.decided)
+		r.finishPayment(u, !r.decided)
 	}
 }
 
-// over tells that a payment is answered or complete: the one of them frees its client, both have it forgotten.
-func (r *payRun) over(u *payUnder, frees bool) {
+// finishPayment tells that a payment is answered or complete: the one of them frees its client, both have it forgotten.
+func (r *payRun) finishPayment(u *payUnder, frees bool) {
 	if frees {
 		r.freed++
-		r.cashiers[u.from].free(u.client)
+		r.cashiers[u.from].scheduleNextPayment(u.client)
 	}
 	if u.left == 0 && u.answered {
 		delete(r.under, u.ID)
 	}
 }
 
-// open has clients begin, not all at once: partitions that did alike would go on in step.
-func (t *cashier) open() {
+// startClients has clients begin, not all at once: partitions that did alike would go on in step.
+func (t *cashier) startClients() {
 	for c := range t.run.clients {
 		t.ready = append(t.ready, payReady{c, clock.Time(t.draws.Between(0, payStagger))})
 	}
 }
 
-// free has a client think of the next payment.
-func (t *cashier) free(client int) {
+// scheduleNextPayment has a client think of the next payment.
+func (t *cashier) scheduleNextPayment(client int) {
 	at := t.run.world.Now()
 	if think := t.run.think; think > 0 {
 		at = at.Add(t.draws.Between(0, 2*think))
@@ -221,9 +221,9 @@ func (t *cashier) free(client int) {
 func (t *cashier) serve(p *sim.Proc, c olep.ClientConfig) {
 	w := olep.NewProducer(p, "", c)
 	for next := olep.LSN(1); ; {
-		asked := t.ask(p, w)
+		asked := t.sendRequests(p, w)
 		if r, err := w.Read(p, t.part, olep.Read{From: next, Max: 4 * payBatch}); err == nil && r.Next > next {
-			t.answer(p, r)
+			t.answerClients(p, r)
 			next = r.Next
 		} else if !asked {
 			p.Sleep(payIdle)
@@ -231,8 +231,8 @@ func (t *cashier) serve(p *sim.Proc, c olep.ClientConfig) {
 	}
 }
 
-// ask asks for a payment of each client that is ready, as often as it takes.
-func (t *cashier) ask(p *sim.Proc, w *olep.Producer) bool {
+// sendRequests asks for a payment of each client that is ready, as often as it takes.
+func (t *cashier) sendRequests(p *sim.Proc, w *olep.Producer) bool {
 	var batch []olep.Record
 	rest := t.ready[:0]
 	for _, c := range t.ready {
@@ -240,7 +240,7 @@ func (t *cashier) ask(p *sim.Proc, w *olep.Producer) bool {
 			rest = append(rest, c)
 			continue
 		}
-		u := t.payment(c)
+		u := t.drawPayment(c)
 		t.run.under[u.ID] = u
 		batch = append(batch, u.Record(olep.Requested))
 	}
@@ -253,8 +253,8 @@ func (t *cashier) ask(p *sim.Proc, w *olep.Producer) bool {
 	return false
 }
 
-// payment draws the next payment of a client.
-func (t *cashier) payment(c payReady) *payUnder {
+// drawPayment draws the next payment of a client.
+func (t *cashier) drawPayment(c payReady) *payUnder {
 	r := t.run
 	from := r.accounts[t.part][c.client]
 	u := &payUnder{client: c.client, from: t.part, asked: c.at}
@@ -277,8 +277,8 @@ func (r *payRun) payee(draw uint64) int {
 	return int(draw) / r.heat
 }
 
-// answer tells clients what the log says.
-func (t *cashier) answer(p *sim.Proc, records olep.Records) {
+// answerClients tells clients what the log says.
+func (t *cashier) answerClients(p *sim.Proc, records olep.Records) {
 	for i := range records.Entries {
 		e := &records.Entries[i]
 		if !strings.HasPrefix(e.Value, string(olep.Outgoing)) {
@@ -291,7 +291,7 @@ func (t *cashier) answer(p *sim.Proc, records olep.Records) {
 		if u := t.run.under[m.ID]; u != nil && !u.answered {
 			u.answered = true
 			t.run.on(payAnswered, u, t.run.world.Now())
-			t.run.over(u, t.run.decided)
+			t.run.finishPayment(u, t.run.decided)
 		}
 	}
 }

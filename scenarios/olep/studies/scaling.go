@@ -89,7 +89,7 @@ func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
 		base := payTrial{clients: *clients, work: *cost, heat: *heat, decided: *until == "decided", shards: true, inTurn: *inTurn}
 		one := base
 		one.partitions = 1
-		alone := memo(one.saturate)
+		alone := memoize(one.saturate)
 		perSecond := 1 / cost.Seconds() // records of one executor
 		for _, variant := range *variants {
 			if !slices.Contains(scalingVariants, variant) {
@@ -104,7 +104,7 @@ func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
 				if variant == "hot" {
 					t.hot = max(1, (n**hot+50)/100)
 				}
-				scale(d, variant, t, alone)
+				addScalingCases(d, variant, t, alone)
 			}
 		}
 		d.Plot = measure.Plot{Title: "Payments through event logs", X: "partitions", Y: "payments decided per second", Column: scalingDecided, LogX: true, LogY: true,
@@ -126,7 +126,7 @@ func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
 				"fee; so a partition completes at most %.0f payments per second. With all fees in one partition, N payments (one per partition) give it N + 3 "+
 				"records, so the total is at most N/(N + 3) times %.0f for any N; the knee, where that falls below linear scaling, is at 4 partitions.",
 				perSecond, perSecond/4, perSecond))
-			d.Conclude = knee
+			d.Conclude = describeKnee
 		}
 		return d, nil
 	}
@@ -136,8 +136,8 @@ func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
 var payPlace = fmt.Sprintf("A packet takes %v to %v, a sync %v to %v; reads and appends carry at most %d records; an idle reader polls every %v.",
 	payLinkMin, payLinkMax, paySyncMin, paySyncMax, payBatch, payIdle)
 
-// knee tells where one fee log ends what partitions add: the most that they decide, as a multiple of what one does.
-func knee(r *measure.Result) []string {
+// describeKnee tells where one fee log ends what partitions add: the most that they decide, as a multiple of what one does.
+func describeKnee(r *measure.Result) []string {
 	most, one := 0.0, 0.0
 	for i, c := range r.Design.Cases {
 		if c.Words[0] == "unsharded" {
@@ -154,10 +154,10 @@ func knee(r *measure.Result) []string {
 		one, most, most/one)}
 }
 
-// scale adds the cases of a trial: one for all partitions, and where some are hot one for these and one for the others. alone
+// addScalingCases adds the cases of a trial: one for all partitions, and where some are hot one for these and one for the others. alone
 // is what one partition does, which is the same in all variants.
-func scale(d *measure.Design, variant string, t payTrial, alone func(seed uint64) (*saturated, error)) {
-	runs := memo(t.saturate)
+func addScalingCases(d *measure.Design, variant string, t payTrial, alone func(seed uint64) (*saturated, error)) {
+	runs := memoize(t.saturate)
 	add := func(name string, from, to int) {
 		d.Cases = append(d.Cases, measure.Case{
 			Words: []string{name, strconv.Itoa(t.partitions)}, Series: name, X: float64(t.partitions),
@@ -181,8 +181,8 @@ func scale(d *measure.Design, variant string, t payTrial, alone func(seed uint64
 	}
 }
 
-// memo is f, which is called once for each seed.
-func memo[T any](f func(seed uint64) (T, error)) func(seed uint64) (T, error) {
+// memoize is f, which is called once for each seed.
+func memoize[T any](f func(seed uint64) (T, error)) func(seed uint64) (T, error) {
 	var lock sync.Mutex
 	known := map[uint64]func() (T, error){}
 	return func(seed uint64) (T, error) {
@@ -219,7 +219,7 @@ func (t payTrial) saturate(seed uint64) (*saturated, error) {
 	r := t.start(seed)
 	defer r.world.Close()
 	all := t.partitions * t.clients
-	if err := r.until(2 * all); err != nil {
+	if err := r.runUntil(2 * all); err != nil {
 		return nil, err
 	}
 	s := &saturated{parts: make([]saturatedPart, t.partitions)}
@@ -234,7 +234,7 @@ func (t payTrial) saturate(seed uint64) (*saturated, error) {
 		}
 	}
 	begin, next := r.world.Now(), r.progress()
-	if err := r.until(r.freed + 3*all*max(1, 32/t.partitions)); err != nil {
+	if err := r.runUntil(r.freed + 3*all*max(1, 32/t.partitions)); err != nil {
 		return nil, err
 	}
 	s.took = r.world.Now().Sub(begin)
@@ -252,8 +252,8 @@ func (r *payRun) progress() (next []olep.LSN) {
 	return next
 }
 
-// until runs until so many payments are over, or for long enough.
-func (r *payRun) until(freed int) error {
+// runUntil runs until so many payments are over, or for long enough.
+func (r *payRun) runUntil(freed int) error {
 	for end := r.world.Now().Add(saturationMost); r.freed < freed && r.world.Now() < end; {
 		if !r.world.Step() {
 			return r.world.Violation()

@@ -48,7 +48,7 @@ func newAmplification(f *pflag.FlagSet) func() (*measure.Design, error) {
 				d.Cases = append(d.Cases, measure.Case{
 					Words: []string{who, strconv.Itoa(depth)}, Series: who, X: float64(depth),
 					Run: func(seed uint64) (measure.Sample, error) {
-						reached, err := reach(seed, who, depth, *attempts)
+						reached, err := measureAmplification(seed, who, depth, *attempts)
 						return measure.Sample{Values: []float64{reached, theory}}, err
 					},
 				})
@@ -58,8 +58,8 @@ func newAmplification(f *pflag.FlagSet) func() (*measure.Design, error) {
 	}
 }
 
-// reach is how many attempts the last service gets for each request of a user.
-func reach(seed uint64, who string, depth, attempts int) (float64, error) {
+// measureAmplification is how many attempts the last service gets for each request of a user.
+func measureAmplification(seed uint64, who string, depth, attempts int) (float64, error) {
 	call := func(to int, again bool) service.Call {
 		c := service.Call{To: strconv.Itoa(to), Attempts: 1}
 		if again {
@@ -80,12 +80,12 @@ func reach(seed uint64, who string, depth, attempts int) (float64, error) {
 		}
 		c.Services = append(c.Services, s)
 	}
-	t, err := try(seed, c)
+	t, err := startTrial(seed, c)
 	if err != nil {
 		return 0, err
 	}
 	defer t.world.Close()
-	t.pass(time.Second)
-	p := t.pass(10 * time.Second)
+	t.advance(time.Second)
+	p := t.advance(10 * time.Second)
 	return float64(p.Services[depth-1].Attempts) / float64(p.asked), nil
 }

@@ -19,7 +19,7 @@ type defence struct {
 
 type part func(s *service.Service, c *service.Call)
 
-func (d defence) on(c service.Config) service.Config {
+func (d defence) applyTo(c service.Config) service.Config {
 	for _, add := range d.add {
 		add(&c.Services[0], &c.Users[0].Call)
 	}

@@ -49,7 +49,7 @@ func newHysteresis(f *pflag.FlagSet) func() (*measure.Design, error) {
 				for at, name := range phases {
 					d.Cases = append(d.Cases, measure.Case{
 						Words: []string{defence.name, strconv.Itoa(load), name}, Series: defence.name + ", " + name, X: float64(load),
-						Run: func(seed uint64) (measure.Sample, error) { return surge(seed, defence, int64(load), at) },
+						Run: func(seed uint64) (measure.Sample, error) { return measurePhase(seed, defence, int64(load), at) },
 					})
 				}
 			}
@@ -60,26 +60,26 @@ func newHysteresis(f *pflag.FlagSet) func() (*measure.Design, error) {
 
 const capacity = 500 // requests a second
 
-// surge returns what a service achieves in one of the phases.
-func surge(seed uint64, defence defence, load int64, at int) (measure.Sample, error) {
-	t, err := try(seed, defence.on(shop(capacity*load/100)))
+// measurePhase returns what a service achieves in one of the phases.
+func measurePhase(seed uint64, defence defence, load int64, at int) (measure.Sample, error) {
+	t, err := startTrial(seed, defence.applyTo(retryingService(capacity*load/100)))
 	if err != nil {
 		return measure.Sample{}, err
 	}
 	defer t.world.Close()
-	t.pass(5 * time.Second)
+	t.advance(5 * time.Second)
 	length := 10 * time.Second
-	p := t.pass(length)
+	p := t.advance(length)
 	if at > 0 {
-		t.trouble(service.Surge{Percent: 100})
+		t.injectTrouble(service.Surge{Percent: 100})
 		length = 5 * time.Second
-		p = t.pass(length)
+		p = t.advance(length)
 	}
 	if at > 1 {
-		t.trouble(service.Surge{Percent: -100})
-		t.pass(20 * time.Second)
+		t.injectTrouble(service.Surge{Percent: -100})
+		t.advance(20 * time.Second)
 		length = 10 * time.Second
-		p = t.pass(length)
+		p = t.advance(length)
 	}
 	return measure.Sample{Values: []float64{
 		100 * float64(p.good) / capacity / length.Seconds(), float64(p.Attempts) / float64(p.asked),
@@ -87,8 +87,8 @@ func surge(seed uint64, defence defence, load int64, at int) (measure.Sample, er
 	}}, nil
 }
 
-// shop is a service that can do so much, and users who ask again.
-func shop(rate int64) service.Config {
+// retryingService is a service that can do so much, and users who ask again.
+func retryingService(rate int64) service.Config {
 	return service.Config{
 		Services: []service.Service{{Name: "shop", Machines: 4, Workers: 5, Work: service.Times{Mean: 40 * time.Millisecond}}},
 		Users:    []service.Users{{Rate: rate, Call: service.Call{To: "shop", Timeout: 400 * time.Millisecond, Attempts: 4, Balance: service.LeastOfTwo}}},

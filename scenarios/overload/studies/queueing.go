@@ -51,7 +51,7 @@ func newQueueing(f *pflag.FlagSet) func() (*measure.Design, error) {
 				if load < 1 || load > 99 {
 					return nil, fmt.Errorf("--loads: the queue has no mean wait at %d %%; use 1 to 99", load)
 				}
-				waits := erlang(q.workers, float64(load)/100)
+				waits := erlangC(q.workers, float64(load)/100)
 				idle := 1 - float64(load)/100
 				n := int(float64(*requests) * 0.25 / (idle * idle) / waits)
 				theory := waits / (float64(q.workers) * idle)
@@ -61,7 +61,7 @@ func newQueueing(f *pflag.FlagSet) func() (*measure.Design, error) {
 				d.Cases = append(d.Cases, measure.Case{
 					Words: []string{q.name, strconv.Itoa(load)}, Series: q.name, X: float64(load),
 					Run: func(seed uint64) (measure.Sample, error) {
-						wait, err := wait(seed, q.workers, q.shape, load, n)
+						wait, err := measureWait(seed, q.workers, q.shape, load, n)
 						return measure.Sample{Values: []float64{wait, theory, 100 * (wait/theory - 1)}}, err
 					},
 				})
@@ -71,10 +71,10 @@ func newQueueing(f *pflag.FlagSet) func() (*measure.Design, error) {
 	}
 }
 
-// wait is the mean wait of so many requests, in multiples of the work.
-func wait(seed uint64, workers int, shape service.Shape, load, requests int) (float64, error) {
+// measureWait is the mean wait of so many requests, in multiples of the work.
+func measureWait(seed uint64, workers int, shape service.Shape, load, requests int) (float64, error) {
 	rate := int64(workers*load) * int64(time.Second/work) / 100
-	t, err := try(seed, service.Config{
+	t, err := startTrial(seed, service.Config{
 		Services: []service.Service{{Name: "queue", Machines: 1, Workers: workers, Work: service.Times{Mean: work, Shape: shape}}},
 		Users:    []service.Users{{Rate: rate, Call: service.Call{To: "queue"}}},
 		Every:    10 * time.Second,
@@ -84,13 +84,13 @@ func wait(seed uint64, workers int, shape service.Shape, load, requests int) (fl
 	}
 	defer t.world.Close()
 	all := time.Duration(requests) * time.Second / time.Duration(rate)
-	t.pass(all / 20) // until it is as full as it gets
-	done := t.pass(all).Services[0]
+	t.advance(all / 20) // until it is as full as it gets
+	done := t.advance(all).Services[0]
 	return done.Waited.Seconds() / work.Seconds() / float64(done.Begun), nil
 }
 
-// erlang is the share of requests that have to wait for one of so many workers: Erlang's C.
-func erlang(workers int, load float64) float64 {
+// erlangC is the share of requests that have to wait for one of so many workers: Erlang's C.
+func erlangC(workers int, load float64) float64 {
 	offered := load * float64(workers)
 	blocked := 1.0 // Erlang's B, from no worker up
 	for k := 1; k <= workers; k++ {

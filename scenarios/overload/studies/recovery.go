@@ -51,17 +51,17 @@ func newRecovery(f *pflag.FlagSet) func() (*measure.Design, error) {
 }
 
 func comeBack(seed uint64, defence defence, percent int64) (measure.Sample, error) {
-	t, err := try(seed, defence.on(shop(capacity*100/percent)))
+	t, err := startTrial(seed, defence.applyTo(retryingService(capacity*100/percent)))
 	if err != nil {
 		return measure.Sample{}, err
 	}
 	defer t.world.Close()
-	t.pass(5 * time.Second)
-	t.trouble(service.Surge{Percent: 900})
-	t.pass(5 * time.Second)
-	t.trouble(service.Surge{Percent: -900})
+	t.advance(5 * time.Second)
+	t.injectTrouble(service.Surge{Percent: 900})
+	t.advance(5 * time.Second)
+	t.injectTrouble(service.Surge{Percent: -900})
 	for second := 1; second <= 60; second++ {
-		if p := t.pass(time.Second); 10*p.good >= 9*p.asked {
+		if p := t.advance(time.Second); 10*p.good >= 9*p.asked {
 			return measure.Sample{Values: []float64{100, float64(second)}}, nil
 		}
 	}

@@ -22,7 +22,7 @@ type phase struct {
 	service.Totals
 }
 
-func try(seed uint64, c service.Config) (*trial, error) {
+func startTrial(seed uint64, c service.Config) (*trial, error) {
 	c, err := c.Check()
 	if err != nil {
 		return nil, err
@@ -42,13 +42,13 @@ func try(seed uint64, c service.Config) (*trial, error) {
 	return t, nil
 }
 
-// trouble has something happen to the system.
-func (t *trial) trouble(what service.Trouble) {
+// injectTrouble has something happen to the system.
+func (t *trial) injectTrouble(what service.Trouble) {
 	t.world.Do(1, func(env sim.Env) { t.system.Receive(env, sim.Nobody, what) })
 }
 
-// pass lets time pass, and returns what came of it.
-func (t *trial) pass(d time.Duration) phase {
+// advance lets time pass, and returns what came of it.
+func (t *trial) advance(d time.Duration) phase {
 	t.world.RunUntil(t.world.Now().Add(d))
 	now := t.system.Totals()
 	p := phase{t.asked, t.good, now.Since(t.before)}

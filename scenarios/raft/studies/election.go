@@ -101,7 +101,7 @@ func newElection(f *pflag.FlagSet) func() (*measure.Design, error) {
 				n = (n + 9) / 10
 			}
 			c := measure.Case{Words: []string{text}, Series: text + " ms", Run: func(seed uint64) (measure.Sample, error) {
-				return t.repeat(seed, n, d.Plot.Times)
+				return t.runTrials(seed, n, d.Plot.Times)
 			}}
 			if *servers == 5 {
 				c.Published = electionPublished[text]
@@ -138,8 +138,8 @@ func (t *electionTrial) setTimeouts(text string) error {
 	return nil
 }
 
-// repeat is so many trials, in milliseconds.
-func (t *electionTrial) repeat(seed uint64, trials int, times []float64) (measure.Sample, error) {
+// runTrials is so many trials, in milliseconds.
+func (t *electionTrial) runTrials(seed uint64, trials int, times []float64) (measure.Sample, error) {
 	took := make([]float64, trials)
 	seeds := sim.NewStream(seed, "trials")
 	sum := 0.0
