@@ -20,7 +20,7 @@ type bug struct {
 	Shows func(story string) bool
 }
 
-var terms = regexp.MustCompile(`follows \S+ in term (\d+)`)
+var terms = regexp.MustCompile(`(?:follows \S+|has no leader) in term (\d+)`)
 
 // oneTerm reports whether all are in one term, who do not elect a leader.
 func oneTerm(story string) bool {
