@@ -88,7 +88,7 @@ func (g *carts) checkValue(at sim.NodeID, k masters.Kept[masters.Cart]) {
 	g.now[master] = k.Value
 	op := g.asked[updateID{k.Client, k.Request}] // none after a merge
 	if op.Kind == "points" {
-		g.points[k.Key] += parsePoints(op)
+		g.points[k.Key] += int64(kit.Number(op.Arg))
 	}
 	there, rival := false, false
 	for _, v := range was {
@@ -135,7 +135,7 @@ func (g *carts) runOp(c *masterClient[masters.Cart], op nemesis.Op) {
 	case "remove":
 		update = masters.RemoveItem{Item: op.Arg}
 	case "points":
-		update = masters.AddPoints{N: parsePoints(op)}
+		update = masters.AddPoints{N: int64(kit.Number(op.Arg))}
 	}
 	call := c.Op(op)
 	g.asked[updateID{c.ID(), c.asked + 1}] = op
@@ -161,9 +161,4 @@ func judgeCarts(r *harness.Run) {
 			return fmt.Sprintf("%s has %d points, but clients added %d", key, cart.Points.Sum(), g.points[key])
 		})
 	}
-}
-
-func parsePoints(op nemesis.Op) int64 {
-	n, _ := strconv.ParseInt(op.Arg, 10, 32)
-	return n
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/masters"
 	"github.com/seedbed-sim/seedbed/nemesis"
-	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -47,8 +46,7 @@ var vectorClocks = &harness.Scenario{
 
 // clocksOnly leaves a space only wrong clocks, so that nothing else goes wrong.
 func clocksOnly(s nemesis.Space) nemesis.Space {
-	steady := netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: 2 * time.Millisecond, Max: 2 * time.Millisecond}}
-	s.Links = []nemesis.Range[netsim.Link]{{Min: steady, Max: steady}}
+	s.Links = kit.SteadyLinks()
 	s.ClientLinks, s.Storms, s.Swarm = nil, nemesis.Range[int]{}, false
 	s.Faults = []nemesis.FaultKind{
 		{Kind: "clock_jump", Count: nemesis.Range[int]{Min: 1, Max: 3}},

@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -67,9 +68,7 @@ var (
 
 // documentOps change documents: each text has a word that others have, too, and one that none has.
 var documentOps = []nemesis.OpKind{
-	{Kind: "save", Weight: 12, Key: true, Value: true, Arg: func(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-		return documentWords[below(len(documentWords))]
-	}},
+	{Kind: "save", Weight: 12, Key: true, Value: true, Arg: kit.OneOf(documentWords)},
 	{Kind: "delete", Weight: 1, Key: true},
 }
 

@@ -68,12 +68,8 @@ func streamSpace() nemesis.Space {
 	s := logSpace()
 	s.Nodes = nemesis.Range[int]{Min: 3, Max: 7}
 	s.OpKinds = []nemesis.OpKind{
-		{Kind: "click", Weight: 20, Key: true, Arg: func(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-			return strconv.Itoa(1 + below(3))
-		}},
-		{Kind: "move", Weight: 8, Key: true, Arg: func(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-			return strconv.Itoa(1 + below(len(streamRegions)))
-		}},
+		{Kind: "click", Weight: 20, Key: true, Arg: kit.UpTo(3)},
+		{Kind: "move", Weight: 8, Key: true, Arg: kit.UpTo(len(streamRegions))},
 		{Kind: "leave", Weight: 3, Key: true, Arg: func(nemesis.Op, []nemesis.Op, func(int) int) string { return "1" }},
 	}
 	s.Faults = append(s.Faults,

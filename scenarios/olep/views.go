@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -47,9 +48,7 @@ func viewsSpace() nemesis.Space {
 		{Kind: "sell", Weight: 12, Key: true, Arg: saleAmount},
 		{Kind: "save", Weight: 8, Key: true, Value: true, Arg: documentOps[0].Arg},
 		{Kind: "delete", Weight: 2, Key: true},
-		{Kind: "poison", Weight: 2, Key: true, Arg: func(_ nemesis.Op, _ []nemesis.Op, below func(int) int) string {
-			return noSales[below(len(noSales))]
-		}},
+		{Kind: "poison", Weight: 2, Key: true, Arg: kit.OneOf(noSales)},
 		{Kind: "ask", Weight: 24, Key: true},
 		{Kind: "rebuild", Weight: 2},
 		{Kind: "deploy", Weight: 2},
