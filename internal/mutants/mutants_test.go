@@ -82,7 +82,7 @@ func TestPage(t *testing.T) {
 			}
 		}
 		if m.Equivalent != "" {
-			assert.Contains(t, page, fmt.Sprintf("[%s](../%s)", m.Name, m.Path))
+			assert.Contains(t, page, fmt.Sprintf("[%s](../../%s)", m.Name, m.Path))
 		}
 	}
 	for row, n := range all {
