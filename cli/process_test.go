@@ -89,8 +89,8 @@ const outsideScenario = `package main
 import (
 	"time"
 
-	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -17,7 +17,7 @@ import (
 
 // Deaf has a node miss some of what others send to it. They still hear all that it says.
 type Deaf struct {
-	nemesis.Target         // whom it strikes: a node, or whoever has a role
+	nemesis.Target         // a node, or a role
 	Rate           sim.PPM // of the packets
 }
 
