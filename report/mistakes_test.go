@@ -24,9 +24,9 @@ var mistakes = []struct {
 	says string
 }{
 	// A member votes, and forgets it.
-	{"raft-vote-forgotten", 36, "n1 does not know any more that it has voted for n1 in term 1"},
+	{"raft-vote-forgotten", 36, "n1 has forgotten its vote for n1 in term 1"},
 	// A member gives its vote, and does not write it down.
-	{"raft-vote-not-synced", 50, "n1 gives n2 its vote in term 1, and has not written that down"},
+	{"raft-vote-not-synced", 50, "n1 grants n2 its vote in term 1 without persisting it"},
 	// A follower commits an entry that it has not compared.
 	{"raft-commit-beyond-new", 848, "n3 commits entry 9 (term 1)"},
 	// A leader counts itself among those who have an entry, and then has it not.
@@ -34,7 +34,7 @@ var mistakes = []struct {
 	// A command that comes again runs again.
 	{"raft-session-duplicates-run", 0, "n1 applies entries 2, 3, 4, 5, 6 and 7 (term 1)."},
 	// A delete is told, and leaves nothing that an earlier one could be compared with.
-	{"gossip-antientropy-no-certificate", 10, "n2 was asked to delete b, and has nothing of it"},
+	{"gossip-antientropy-no-certificate", 10, "n2 was asked to delete b, but stores nothing for it"},
 	// The dead are taken for alive in the incarnation in which they died.
 	{"gossip-swim-alive-overrides-dead", 173, "n3 learns that n1 is alive in incarnation 2"},
 	// A site knows an owner up to a version that the message had no room for.

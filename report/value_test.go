@@ -22,7 +22,7 @@ func TestValues(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, about.Values, 2)
 	require.Equal(t, []string{"9/1", "9/2"}, []string{about.Values[0].Value, about.Values[1].Value})
-	require.Contains(t, about.Values[0].Story[0].Text, "n3 has entry 9 of term 1 on its disk")
+	require.Contains(t, about.Values[0].Story[0].Text, "n3 persists entry 9 (term 1)")
 
 	r, err := os.Open(path)
 	require.NoError(t, err)
