@@ -76,7 +76,7 @@ func buildArithmetic(r *harness.Run, mode arithmetic.Mode) {
 			return newRaftLog(servers, apply)
 		})
 	})
-	r.AddClients(func(client int, ops []nemesis.Op) sim.Node {
+	r.AddClients(func(_ int, ops []nemesis.Op) sim.Node {
 		return sim.Spawn(func(p *sim.Proc) {
 			for _, op := range ops {
 				p.Sleep(op.At - p.Elapsed())

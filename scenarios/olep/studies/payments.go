@@ -278,7 +278,7 @@ func (r *payRun) payee(draw uint64) int {
 }
 
 // answerClients tells clients what the log says.
-func (t *cashier) answerClients(p *sim.Proc, records olep.Records) {
+func (t *cashier) answerClients(_ *sim.Proc, records olep.Records) {
 	for i := range records.Entries {
 		e := &records.Entries[i]
 		if !strings.HasPrefix(e.Value, string(olep.Outgoing)) {
