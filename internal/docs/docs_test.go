@@ -263,7 +263,7 @@ func TestSmallRaft(t *testing.T) {
 var volatile = regexp.MustCompile(`[\d.]+(ns|µs|ms|s) (wall|of CPU time)|by go1\S+ in \S+|\t[\d.]+s\n|\([\d.]+s\)|and [\d.]+m?s\n|go1[\w.]* \w+\n`)
 
 // progress is what sweeps print if they take long, as they do where much else runs.
-var progress = regexp.MustCompile(`(?m)^[\dhms]+: \d+( of \d+)? seeds, \d+ failed, \d+ seeds/s; .*\n`)
+var progress = regexp.MustCompile(`(?m)^[\dhms]+: \d+( of \d+)? seeds, \d+ failed, [\d.]+k? seeds/s; .*\n`)
 
 // session runs all commands of a document in one shell, and returns the document with what they print.
 func session(t *testing.T, doc, mine, scratch string) string {

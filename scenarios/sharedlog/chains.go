@@ -55,7 +55,7 @@ func (c *chains) checkProjection(next *sharedlog.Projection) {
 
 func (c *chains) checkReport(node sim.NodeID, answer *sharedlog.Response) {
 	keeps := func(at sharedlog.Position) bool { return c.said[at] != "" && slices.Contains(c.now.Chain(at), node) }
-	if c.written == 0 || !slices.Contains(slices.Concat(c.now.Chains...), node) {
+	if c.written == 0 || !slices.ContainsFunc(c.now.Chains, func(chain []sim.NodeID) bool { return slices.Contains(chain, node) }) {
 		return
 	}
 	switch report := answer.Result.(type) {
