@@ -7,6 +7,7 @@ package suite
 
 import (
 	"iter"
+	"sync"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
@@ -90,6 +91,9 @@ func (s *Suite) Runs(seeds iter.Seq[uint64], workers int) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		next, stop := iter.Pull(seeds)
 		defer stop()
+		// A caller that stops early may close the program next, which unmaps the memory of the runs that are still in flight.
+		var running sync.WaitGroup
+		defer running.Wait()
 		var waiting []chan *Run
 		for {
 			for len(waiting) < workers {
@@ -99,7 +103,7 @@ func (s *Suite) Runs(seeds iter.Seq[uint64], workers int) iter.Seq[*Run] {
 				}
 				done := make(chan *Run, 1)
 				waiting = append(waiting, done)
-				go func() { done <- s.Run(seed) }()
+				running.Go(func() { done <- s.Run(seed) })
 			}
 			if len(waiting) == 0 || !yield(<-waiting[0]) {
 				return

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -119,4 +120,17 @@ func TestReports(t *testing.T) {
 	assert.Empty(t, r.Failed())
 	require.Len(t, r.Unable(), 1)
 	assert.Equal(t, "git", r.Unable()[0].Starts)
+}
+
+func TestNoRunOutlivesALoopThatStopsEarly(t *testing.T) {
+	s := bank(t, ".")
+	var begun atomic.Int64
+	s.Begins = func(string) { begun.Add(1) }
+	seeds := []uint64{1, 2, 3, 4, 5, 6, 7, 8}
+	for range s.Runs(slices.Values(seeds), len(seeds)) {
+		break
+	}
+	early := begun.Swap(0)
+	require.Len(t, slices.Collect(s.Runs(slices.Values(seeds), len(seeds))), len(seeds))
+	assert.Equal(t, begun.Load(), early, "tests that had begun when the loop ended")
 }
