@@ -73,7 +73,7 @@ func losingZones(s *harness.Scenario) *harness.Scenario {
 	s.Space.Roles, s.Space.Facts = []string{"writer"}, nil // faults wait for nothing, so the plan says when zones are gone
 	s.Space.Faults = []nemesis.FaultKind{
 		{Kind: "zone_outage", Count: nemesis.Range[int]{Min: 1, Max: 3}, Window: nemesis.Range[time.Duration]{Min: 9 * time.Second, Max: 16 * time.Second}},
-		{Kind: "crash", Count: nemesis.Range[int]{Max: 2}, Window: nemesis.Range[time.Duration]{Min: 2 * time.Second, Max: 5 * time.Second}},
+		{Kind: "crash", Count: nemesis.Range[int]{Max: 3}, Window: nemesis.Range[time.Duration]{Min: 2 * time.Second, Max: 8 * time.Second}},
 	}
 	s.Space.OpKinds = slices.DeleteFunc(s.Space.OpKinds, func(k nemesis.OpKind) bool { return k.Kind == "estrange" })
 	s.Floors = s.Floors[:2]

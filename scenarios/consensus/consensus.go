@@ -48,7 +48,7 @@ var protocols = []Protocol{
 		traffic: watchRecoveryTraffic,
 		facts:   []string{"GotState", "BecamePreCandidate", "Regrouped"}, says: vrSays, always: vrAlways, bend: withMemoryLoss, apart: true},
 	{Name: "vr-members", doc: "Viewstamped Replication, while members join, leave, and are promoted or demoted.", Members: vrChanging(false), changes: true,
-		watch: watchDisks, traffic: watchVRTraffic, facts: []string{"GotState"}, says: vrSays, always: vrAlways},
+		watch: watchDisks, traffic: watchVRTraffic, facts: []string{"GotState"}, says: vrSays, always: vrAlways, bend: replaceManyDisks},
 	{Name: "vr-memory-members", doc: "Viewstamped Replication, with in-memory logs, while members join and leave.", Members: vrChanging(true), changes: true,
 		watch: watchForgetfulEpochs, traffic: watchRecoveryTraffic,
 		facts: []string{"GotState", "BecamePreCandidate"}, says: vrSays, always: vrAlways, bend: forgetfulChanges},

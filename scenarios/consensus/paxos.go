@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/models/paxos"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -71,7 +72,13 @@ func strikeAtChanges(s *harness.Scenario) {
 	withoutFact("BecamePreCandidate")(s)
 	withoutFact("Regrouped")(s)
 	s.Space.Facts = append(slices.Clone(s.Space.Facts), "Regrouped", "Regrouped")
-	s.Space.Faults = append(s.Space.Faults, nemesis.FaultKind{Kind: "replace_disk", Count: nemesis.Range[int]{Min: 5, Max: 15}}) // few strike: many would hit a leader
+	s.Space.Faults = append(s.Space.Faults, kit.ManyDiskReplacements, kit.ManyReconfigurations, heavyLoss)
+}
+
+// heavyLoss leaves gaps in the acceptors' logs for the next leader to fill.
+var heavyLoss = nemesis.FaultKind{
+	Kind: "lossy", Count: nemesis.Range[int]{Min: 10, Max: 20}, Share: 3 * sim.Million / 4,
+	Rate: nemesis.Range[sim.PPM]{Min: 300_000, Max: 600_000},
 }
 
 // What members say of proposals, in words, and what they say all the time.

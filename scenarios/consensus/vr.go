@@ -249,8 +249,12 @@ func withMemoryLoss(s *harness.Scenario) {
 		nemesis.FaultKind{Kind: "duplicating", Count: nemesis.Range[int]{Min: 5, Max: 15}, Share: 3 * sim.Million / 4},
 		nemesis.FaultKind{Kind: "pause", Count: nemesis.Range[int]{Min: 10, Max: 40}, Window: hiccup},
 		nemesis.FaultKind{Kind: "backlog", Count: nemesis.Range[int]{Min: 10, Max: 30}, Window: hiccup},
+		// With a bridge, a replica can enter a view while a quorum stays in the previous one.
+		nemesis.FaultKind{Kind: "bridge", Count: nemesis.Range[int]{Min: 15, Max: 30}, Share: 3 * sim.Million / 4,
+			Window: nemesis.Range[time.Duration]{Min: 200 * time.Millisecond, Max: time.Second}},
 	)
-	s.Space.Roles = []string{"leader", "leader", "leader", "next voter", "next voter", "next recovered", "next recovered", "next recovered"}
+	s.Space.Roles = []string{"leader", "leader", "leader", "next voter", "next voter", "next voter", "next voter", "next voter",
+		"next recovered", "next recovered", "next recovered"}
 	others := slices.Concat(s.Facts, s.Space.Facts)
 	s.Space.Facts = []string{"Voted", "BecameCandidate", "Recovered"}
 	s.Facts = slices.DeleteFunc(others, func(fact string) bool { return fact == "Recovered" || fact == "Stopped" }) // no disk fails

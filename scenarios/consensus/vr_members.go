@@ -9,6 +9,8 @@ import (
 	"github.com/seedbed-sim/seedbed/harness/group"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/models/vr"
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -29,6 +31,12 @@ func vrChanging(inMemory bool) group.Protocol {
 func forgetfulChanges(s *harness.Scenario) {
 	withMemoryLoss(s)
 	s.Space = s.Space.Without("replace_disk")
+	s.Space.Faults = append(s.Space.Faults, kit.ManyReconfigurations,
+		nemesis.FaultKind{Kind: "remove", Count: nemesis.Range[int]{Min: 5, Max: 15}})
+}
+
+func replaceManyDisks(s *harness.Scenario) {
+	s.Space.Faults = append(s.Space.Faults, kit.ManyDiskReplacements)
 }
 
 // watchDisks checks groups whose nodes get other disks. Who is on one has forgotten what the member there has promised.

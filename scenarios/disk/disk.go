@@ -48,6 +48,7 @@ var journalOnWAL = &harness.Scenario{
 		nemesis.Often("crash", 4), nemesis.Often("lose_unsynced", 4), nemesis.Often("torn_write", 6), nemesis.Often("pause", 8),
 		nemesis.Often("sync_error", 4), nemesis.Often("disk_full", 2), nemesis.Often("slow_disk", 2),
 		nemesis.Seldom("bit_rot", 3), nemesis.Seldom("misdirected_write", 3), nemesis.Seldom("read_error", 2), nemesis.Seldom("wipe", 1),
+		nemesis.Seldom("journal_error", 2), // twice as often as OnAnyDisk alone injects it
 	).OnAnyDisk(),
 	Tail:   journalSettles + 6*time.Second,
 	Fits:   journalFits,
@@ -211,8 +212,9 @@ func buildWALJournal(r *harness.Run) {
 	options := wal.Options{SegmentSize: sizes[d.Below(4)]}
 	check := watchJournal(r)
 	told, borders := watchPromises(r, check), watchBorders(r, options.SegmentSize)
+	shared := slices.ContainsFunc(r.Plan.Faults, func(e nemesis.Event) bool { return nemesis.KindName(e.Fault) == "journal_error" })
 	buildJournal(r, check, func() journal {
-		return journal{open: func(disk sim.Disk) (journalLog, error) {
+		return journal{shared: shared, open: func(disk sim.Disk) (journalLog, error) {
 			o := options
 			told.disk = disk
 			o.Existing = check.acknowledged()

@@ -19,6 +19,7 @@ import (
 type journal struct {
 	open    func(disk sim.Disk) (journalLog, error)
 	guess   time.Duration // if positive, a sync is taken for done after this time, whatever it says
+	shared  bool          // another process syncs a directory of the same file system
 	log     journalLog
 	failed  error // of opening it
 	syncs   uint64
@@ -176,6 +177,11 @@ func (j *journal) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 	case answer != nil:
 		answer.ID = req.ID
 		env.Send(from, *answer)
+	}
+	if j.shared {
+		// If this sync is the one that turns the file system read-only, its error goes to the other process. The log first
+		// learns of the failure when a write is refused.
+		env.Disk().(sim.FileSystem).StartSyncNames(sim.Timer{Name: "other process", Key: uint64(req.ID)})
 	}
 }
 

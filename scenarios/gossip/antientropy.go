@@ -47,7 +47,7 @@ func antiEntropySpace() nemesis.Space {
 		{Kind: "delete", Weight: 3, Key: true},
 		{Kind: "get", Weight: 2, Key: true},
 	}
-	s.Keys = []string{"a", "b", "c", "d", "e", "f"}
+	s.Keys = strings.Split("abcdefghijkl", "") // enough that a deleted key often stays deleted until its certificate is dropped
 	s.Buggify = true
 	s.Budget = entropyBudget
 	s.Storms = nemesis.Range[int]{Max: 4}

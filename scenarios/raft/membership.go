@@ -6,6 +6,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -29,6 +30,7 @@ var membership = withChanges("raft/membership",
 // withChanges is a key-value store whose operator changes who is a member.
 func withChanges(name, doc string, p group.Protocol) *harness.Scenario {
 	s := group.Changeable(withRare(group.KV(name, doc, p)), p)
+	s.Space.Faults = append(s.Space.Faults, kit.ManyDiskReplacements, kit.ManyReconfigurations)
 	build := s.Build
 	s.Build = func(r *harness.Run) {
 		group.WatchJoint(r)

@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // Always names an invariant in the form of harness.Scenario.Anomaly.
@@ -76,3 +77,10 @@ func Number(arg string) int {
 
 // Millis parses an argument as a number of milliseconds.
 func Millis(arg string) time.Duration { return time.Duration(Number(arg)) * time.Millisecond }
+
+// Extra faults for groups whose membership changes. Most attempts have no effect, because there is no leader, another change is in
+// progress, or the group needs that disk. With fewer, some "sometimes" properties are too rare for a sweep of harness.MinSeeds.
+var (
+	ManyDiskReplacements = nemesis.FaultKind{Kind: "replace_disk", Count: nemesis.Range[int]{Min: 5, Max: 15}, Share: 3 * sim.Million / 4}
+	ManyReconfigurations = nemesis.FaultKind{Kind: "reseat", Count: nemesis.Range[int]{Min: 20, Max: 50}, Share: 3 * sim.Million / 4}
+)
