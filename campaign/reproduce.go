@@ -143,12 +143,12 @@ func (w workbench) runSelf(ctx context.Context, args ...string) ([]byte, error) 
 	if code := c.ProcessState.ExitCode(); err == nil || code == violated || code == nondeterministic {
 		return out, nil
 	}
-	for line := range strings.Lines(stderr.String()) {
-		if line = strings.TrimSpace(line); line != "" && !strings.Contains(line, ": warning: ") {
-			return nil, errors.New(line)
-		}
+	const mostLines = 4 // warnings about the plan may precede the error, and a stack trace may follow it
+	lines := strings.FieldsFunc(stderr.String(), func(r rune) bool { return r == '\n' })
+	if len(lines) == 0 {
+		return nil, err
 	}
-	return nil, err
+	return nil, errors.New(strings.Join(lines[:min(len(lines), mostLines)], "; "))
 }
 
 func firstLine(text string) string {

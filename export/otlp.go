@@ -35,7 +35,7 @@ func (e *exporter) otlp() error {
 		return err
 	}
 	for _, o := range s.open.left() {
-		s.operation(o, now, sim.Pending.String())
+		s.operation(o, now, trace.Return{Outcome: sim.Pending})
 	}
 	s.flush()
 	fmt.Fprint(e.w, "\n]}\n")
@@ -266,8 +266,8 @@ func (s *spans) effect(h *handler, t *trace.Step) {
 	case sim.KindInvoke:
 		s.invoke(h, t)
 	case sim.KindReturn:
-		id, rest := t.Operation()
-		s.finish(id, t, rest)
+		id, _ := t.Operation()
+		s.finish(id, t, t.Return())
 	case sim.KindSync:
 		s.sync(h, t)
 	}
@@ -285,7 +285,7 @@ func (s *spans) effect(h *handler, t *trace.Step) {
 // invoke begins an operation: from now on the handler sends for it.
 func (s *spans) invoke(h *handler, t *trace.Step) {
 	id, rest := t.Operation()
-	s.finish(id, t, sim.Pending.String()) // no run gives a number again; but what is below that operation needs it
+	s.finish(id, t, trace.Return{Outcome: sim.Pending}) // no run gives a number again; but what is below that operation needs it
 	s.open[id] = &operation{Step: *t, text: rest}
 	root := s.index(t.N)
 	s.ends[root] = end{}
@@ -295,22 +295,21 @@ func (s *spans) invoke(h *handler, t *trace.Step) {
 }
 
 // finish ends the operation of a number at a step, unless it began before the window.
-func (s *spans) finish(number string, t *trace.Step, rest string) {
+func (s *spans) finish(number string, t *trace.Step, r trace.Return) {
 	if o := s.open.take(number); o != nil {
 		s.ends[s.index(o.N)] = end{t.N, t.At}
-		s.operation(o, t.At, rest)
+		s.operation(o, t.At, r)
 	}
 }
 
 // operation writes an operation that ended, or not, at some time.
-func (s *spans) operation(o *operation, end clock.Time, rest string) {
-	out, result := outcome(rest)
+func (s *spans) operation(o *operation, end clock.Time, r trace.Return) {
 	sp := s.newSpan(cmp.Or(o.text, "operation"), spanClient, o.N, o.N, spanOfStep, o.At, end)
-	sp.Attributes = append(sp.Attributes, text("seedbed.outcome", out), text("seedbed.result", result))
-	switch out {
-	case sim.OK.String():
+	sp.Attributes = append(sp.Attributes, text("seedbed.outcome", r.Outcome.String()), text("seedbed.result", r.Output))
+	switch r.Outcome {
+	case sim.OK:
 		sp.Status.Code = statusOK
-	case sim.Fail.String():
+	case sim.Fail:
 		sp.Status = status{"failed", statusError}
 	}
 	s.add(o.Node, sp)

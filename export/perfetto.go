@@ -275,13 +275,13 @@ func (p *timeline) effect(h *handler, s *trace.Step) {
 	case s.Kind == sim.KindInvoke:
 		number, text := s.Operation()
 		if o := p.open.take(number); o != nil { // no run gives a number again
-			p.operation(o, s.At, sim.Pending.String())
+			p.operation(o, s.At, trace.Return{Outcome: sim.Pending})
 		}
 		p.open[number] = &operation{*s, number, text, p.freeLane(s.Node)}
 	case s.Kind == sim.KindReturn:
-		number, text := s.Operation()
+		number, _ := s.Operation()
 		if o := p.open.take(number); o != nil { // else it began before the window
-			p.operation(o, s.At, text)
+			p.operation(o, s.At, s.Return())
 		}
 	}
 	p.notes(s)
@@ -303,11 +303,10 @@ func (p *timeline) freeLane(node sim.NodeID) int {
 }
 
 // operation writes an operation that ended, or not, at some time.
-func (p *timeline) operation(o *operation, end clock.Time, text string) {
-	out, result := outcome(text)
-	d := micros(end - o.At)
-	p.on(o.Node, o.lane, event{Name: o.text + " → " + text, Cat: "operation," + out, Ph: "X", Ts: micros(o.At), Dur: &d,
-		Args: args{Step: o.N, Text: o.Text, Outcome: out, Result: result}})
+func (p *timeline) operation(o *operation, end clock.Time, r trace.Return) {
+	out, d := r.Outcome.String(), micros(end-o.At)
+	p.on(o.Node, o.lane, event{Name: o.text + " → " + r.String(), Cat: "operation," + out, Ph: "X", Ts: micros(o.At), Dur: &d,
+		Args: args{Step: o.N, Text: o.Text, Outcome: out, Result: r.Output}})
 }
 
 func (p *timeline) end(h *handler) {
@@ -363,7 +362,7 @@ func (p *timeline) finish(now clock.Time) {
 		p.on(id, laneOutages, event{Ph: "E", Ts: micros(now)})
 	}
 	for _, o := range p.open.left() {
-		p.operation(o, now, sim.Pending.String())
+		p.operation(o, now, trace.Return{Outcome: sim.Pending})
 	}
 }
 

@@ -55,12 +55,6 @@ func oneLine(text string) string {
 	}, strings.ToValidUTF8(text, "\ufffd"))
 }
 
-// outcome divides the text of a return, without its number, in the outcome and what came of it.
-func outcome(rest string) (outcome, result string) {
-	outcome, result, _ = strings.Cut(rest, " ")
-	return outcome, result
-}
-
 // heading says what a handler is: "deliver from n2 Vote{Term:7}", "timer election", "boot".
 func (e *exporter) heading(s *trace.Step) string {
 	switch {

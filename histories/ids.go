@@ -39,7 +39,7 @@ func (c *ids) checkHistory(ops []*sim.Op) checkers.Result {
 		id := op.Output.(string)
 		if other := by[id]; other != nil {
 			r.Verdict, r.Anomaly, r.Ops = checkers.Invalid, "duplicate id", []*sim.Op{other, op}
-			r.Detail = fmt.Sprintf("%v gets %s (steps %d–%d), which %v had (steps %d–%d)", op.Client, id, op.Call, op.Return, other.Client, other.Call, other.Return)
+			r.Detail = fmt.Sprintf("%v received %s (steps %d–%d), which %v also received (steps %d–%d)", op.Client, id, op.Call, op.Return, other.Client, other.Call, other.Return)
 			return r
 		}
 		by[id], r.Verdict, r.Detail = op, checkers.Valid, ""
@@ -84,7 +84,7 @@ func (c *echoes) checkHistory(ops []*sim.Op) checkers.Result {
 		}
 		if sent := string(op.Input.(echo)); op.Output != any(sent) {
 			r.Verdict, r.Anomaly, r.Ops = checkers.Invalid, "wrong echo", []*sim.Op{op}
-			r.Detail = fmt.Sprintf("%v sends %s, and gets %s (steps %d–%d)", op.Client, sent, op.Output, op.Call, op.Return)
+			r.Detail = fmt.Sprintf("%v sent %s, but received %s (steps %d–%d)", op.Client, sent, op.Output, op.Call, op.Return)
 			if op.Output == any(strconv.Quote(sent)) {
 				r.Detail += "; a string was read where " + sent + " was written without quotes"
 			}

@@ -153,9 +153,9 @@ func TestModels(t *testing.T) {
 		{"elements with the key", "set-full", Options{}, []string{"invoke 0 add [0 3]", "ok 0 add [0 3]", "invoke 0 read [0 nil]", "ok 0 read [0 #{3}]"}, "valid", ""},
 
 		{"ids", "unique-ids", Options{}, []string{"invoke 0 generate nil", "ok 0 generate [1 a]", "invoke 0 generate nil", "ok 0 generate [1 b]"}, "valid", ""},
-		{"an id twice", "unique-ids", Options{}, []string{"invoke 0 generate nil", "ok 0 generate {:a 1 :b 2}", "invoke 1 generate nil", "ok 1 generate {:b 2 :a 1}"}, "duplicate id", "n1 gets"},
+		{"an id twice", "unique-ids", Options{}, []string{"invoke 0 generate nil", "ok 0 generate {:a 1 :b 2}", "invoke 1 generate nil", "ok 1 generate {:b 2 :a 1}"}, "duplicate id", "n1 received"},
 		{"an echo", "echo", Options{}, []string{`invoke 0 echo "hi"`, `ok 0 echo {:echo "hi", :type "echo_ok"}`, "invoke 0 echo 1", "ok 0 echo 1"}, "valid", ""},
-		{"another echo", "echo", Options{}, []string{`invoke 0 echo "hi"`, `ok 0 echo "ho"`}, "wrong echo", `sends "hi", and gets "ho"`},
+		{"another echo", "echo", Options{}, []string{`invoke 0 echo "hi"`, `ok 0 echo "ho"`}, "wrong echo", `sent "hi", but received "ho"`},
 		{"behind, but not in the end", "pn-counter", Options{}, []string{"invoke 0 add 3", "ok 0 add 3", "invoke 0 add -2", "info 0 add -2", "invoke 1 read nil", "ok 1 read 0", "invoke 1 read nil", "ok 1 read 1, :final? true", "invoke 2 read nil", "ok 2 read 3, :final? true"}, "valid", ""},
 		{"behind in the end", "g-counter", Options{}, []string{"invoke 0 add 3", "ok 0 add 3", "invoke 1 read nil", "ok 1 read 0, :final? true"}, "lost add", ""},
 		{"half an add", "pn-counter", Options{}, []string{"invoke 0 add 3", "info 0 add 3", "invoke 1 read nil", "ok 1 read 2"}, "phantom add", ""},

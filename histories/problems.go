@@ -8,19 +8,33 @@ import (
 
 // A problem is an error in the content of a file.
 type problem struct {
-	line int // 0: it concerns the whole file
-	text string
+	line  int    // 0: it concerns the whole file
+	field string // empty: it concerns no single field
+	text  string
 }
 
 func (p *problem) Error() string {
+	text := p.text
+	if p.field != "" {
+		text = fmt.Sprintf("in the field %q: %s", p.field, text)
+	}
 	if p.line == 0 {
+		return text
+	}
+	return fmt.Sprintf("line %d: %s", p.line, text)
+}
+
+// Reason returns the message of an error of [Check] without its position in the file and without the sample entry. It is for
+// callers that generate the file, whose users never see it.
+func Reason(err error) string {
+	if p := (*problem)(nil); errors.As(err, &p) {
 		return p.text
 	}
-	return fmt.Sprintf("line %d: %s", p.line, p.text)
+	return err.Error()
 }
 
 func problemf(line int, format string, args ...any) error {
-	return &problem{line, fmt.Sprintf(format, args...)}
+	return &problem{line: line, text: fmt.Sprintf(format, args...)}
 }
 
 // fieldError is an error of a converter that names its field. All other errors of converters are about the value.
@@ -37,7 +51,7 @@ func conversionProblem(e *entry, err error) error {
 	case e.value.kind() == missing:
 		return problemf(e.line, "%s", e.describeMissing("value", "the argument or result"))
 	}
-	return problemf(e.line, `in the field "value": %v`, err)
+	return &problem{line: e.line, field: "value", text: err.Error()}
 }
 
 // describeMissing says that an entry has no field of this name and meaning, and which fields it has instead.

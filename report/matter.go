@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/trace"
 )
 
 // findSubjects finds what the violation is about: the operations that show it; or its own step, and what its text names.
@@ -23,7 +24,7 @@ func (s *story) findSubjects() {
 	s.end = 0
 	for _, ask := range s.witnesses {
 		s.includeOperation(ask)
-		for _, word := range tokens(ask.say) {
+		for _, word := range trace.Identifiers(ask.say) {
 			s.named[word] = true
 		}
 	}
@@ -38,7 +39,7 @@ func (s *story) findSubjectsInText() {
 	for id := sim.NodeID(1); int(id) <= len(s.header.Names)+64; id++ {
 		nodes[s.header.Name(id)] = id
 	}
-	for _, word := range tokens(s.headline) {
+	for _, word := range trace.Identifiers(s.headline) {
 		if id, ok := nodes[word]; ok {
 			s.involved[id], s.central[id] = true, true
 		} else {
@@ -88,7 +89,7 @@ func (s *story) includeSenderFacts() {
 func (s *story) addSubjectsByKind() {
 	for _, t := range s.steps {
 		for _, about := range t.about {
-			if s.headlineContains(about) {
+			if trace.Mentions(s.headline, about) {
 				s.subjects[about] = true
 			}
 		}
@@ -112,7 +113,7 @@ func (s *story) dropBroadSubjects() {
 		if t.N > s.end || t.Kind != sim.KindFact {
 			continue
 		}
-		words := slices.DeleteFunc(tokens(t.Text), func(word string) bool { return !s.named[word] })
+		words := slices.DeleteFunc(trace.Identifiers(t.Text), func(word string) bool { return !s.named[word] })
 		about := slices.DeleteFunc(slices.Clone(t.about), func(about string) bool { return !s.subjects[about] })
 		for _, what := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(words, about)))) {
 			steps[what]++
@@ -132,13 +133,13 @@ func (s *story) dropBroadSubjects() {
 
 // namesSubject reports whether the violation's text names a subject.
 func (s *story) namesSubject(subject string) bool {
-	return s.named[lastWord(subject)] || s.headlineContains(subject) || s.quotesSubject(subject)
+	return s.named[lastWord(subject)] || trace.Mentions(s.headline, subject) || s.quotesSubject(subject)
 }
 
 // quotesSubject reports whether the violation's text has what a subject is called, if that is several words.
 func (s *story) quotesSubject(subject string) bool {
 	_, called, _ := strings.Cut(subject, " ")
-	return strings.Contains(called, " ") && s.headlineContains(called)
+	return strings.Contains(called, " ") && trace.Mentions(s.headline, called)
 }
 
 // partOfOther reports whether what a subject is called is a part of what another one is.
@@ -150,26 +151,6 @@ func partOfOther(subject string, all map[string]bool) bool {
 		}
 	}
 	return false
-}
-
-// headlineContains reports whether the violation's text has some words in it.
-func (s *story) headlineContains(words string) bool {
-	before, after := "", s.headline
-	for {
-		skipped, rest, found := strings.Cut(after, words)
-		if !found || words == "" {
-			return false
-		}
-		before, after = before+skipped, rest
-		if !inWord(before[max(0, len(before)-1):]) && !inWord(after[:min(len(after), 1)]) {
-			return true
-		}
-		before += words
-	}
-}
-
-func inWord(c string) bool {
-	return c != "" && (c[0] >= '0' && c[0] <= '9' || c[0] >= 'a' && c[0] <= 'z' || c[0] >= 'A' && c[0] <= 'Z')
 }
 
 func (s *story) addSubjects(subjects []string) {
@@ -235,7 +216,7 @@ func (t *telling) actor() sim.NodeID {
 // followSubjects tells the steps about the subjects, and about what these lead to.
 func (s *story) followSubjects() {
 	for _, t := range s.steps {
-		t.named = t.Kind == sim.KindFact && !t.kept && !t.quoted && slices.ContainsFunc(tokens(t.Text), func(word string) bool { return s.named[word] })
+		t.named = t.Kind == sim.KindFact && !t.kept && !t.quoted && slices.ContainsFunc(trace.Identifiers(t.Text), func(word string) bool { return s.named[word] })
 	}
 	const deepest = 2
 	for depth := 0; depth <= deepest; depth++ {

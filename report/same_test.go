@@ -60,6 +60,7 @@ func TestPageReadsAsGo(t *testing.T) {
 				want.Logs = append(want.Logs, s.Logs...)
 				require.Equal(t, want, theirs[i], "step %d", s.N)
 			}
+			p.sameOperations(ours)
 			var some []uint64
 			early := 0
 			for _, s := range ours {
@@ -114,6 +115,22 @@ func TestPageHasTheConesOfGo(t *testing.T) {
 	p := newTab(t, "light")
 	p.open(file.Bytes(), report.About{})
 	p.sameCones(opened(t, file.Bytes()), numbers)
+}
+
+// sameOperations compares page/steptext.js with trace/steptext.go.
+func (p *tab) sameOperations(steps []trace.Step) {
+	p.Helper()
+	want := map[string][3]string{}
+	for _, s := range steps {
+		switch number, text := s.Operation(); s.Kind {
+		case sim.KindInvoke:
+			want[number] = [3]string{text, sim.Pending.String(), ""}
+		case sim.KindReturn:
+			want[number] = [3]string{want[number][0], s.Return().Outcome.String(), s.Return().Output}
+		}
+	}
+	require.Equal(p, want, evalLarge[map[string][3]string](p,
+		`Object.fromEntries(seedbed.run.operations.map(op => ["#" + op.id, [op.input, op.outcome, op.output]]))`))
 }
 
 // sameCones compares what the page holds for the causal past of steps with what Go does.

@@ -164,6 +164,7 @@ type telling struct {
 	trace.Step
 	say          string // the rest of its sentence
 	about, leads []string
+	stative      bool        // its saying describes a state ("is elected") and not an action
 	role         bool        // it is a fact that gives its node a role
 	named        bool        // it is a fact that has in it what the violation names
 	input        *trace.Step // the delivery that it came of; nil for none
@@ -230,7 +231,7 @@ func (s *story) read(step *trace.Step) {
 		}
 	case sim.KindInvoke:
 		number, what := step.Operation()
-		t.say, t.about = what, tokens(step.Text)
+		t.say, t.about = what, trace.Identifiers(step.Text)
 		s.begins(number, t)
 		s.clients[step.Node] = true
 		if slices.Contains(s.header.Ops, step.N) {
@@ -238,7 +239,7 @@ func (s *story) read(step *trace.Step) {
 		}
 	case sim.KindReturn:
 		number, what := step.Operation()
-		t.say, t.about = what, tokens(step.Text)
+		t.say, t.about = what, trace.Identifiers(step.Text)
 		if ask := s.ends(number, t); ask != nil {
 			if in := s.heard[step.Node]; in.N > ask.N {
 				t.answer = &in

@@ -131,7 +131,7 @@ func (s *story) felt(fault *telling) bool {
 
 // sentences tells what was chosen.
 func (s *story) sentences() []Sentence {
-	var list []Sentence
+	var list []clause
 	var last []*telling // of the last sentence
 	left := 0
 	lost := losses{}
@@ -148,14 +148,14 @@ func (s *story) sentences() []Sentence {
 			left++
 		case t.told && s.goesOn(last, t):
 			last = append(last, t)
-			list[len(list)-1].Text = s.sentence(last)
+			list[len(list)-1] = s.describeSteps(last)
 		case t.told:
 			outage := t.Kind == sim.KindCrash || t.Kind == sim.KindPause || t.Kind == sim.KindFault
 			if !outage && left >= muchLeft {
 				list, left = append(list, leftOut(left)), 0
 			}
 			list = append(list, s.between(lost, len(list) > 0)...)
-			list = append(list, Sentence{t.N, t.At, s.sentence([]*telling{t})})
+			list = append(list, s.describeSteps([]*telling{t}))
 			last = []*telling{t}
 		case t.Kind == sim.KindDrop && t.N < s.end && s.involved[t.Node] && s.involved[t.Peer]:
 			lost.count(t, down[t.Node])
@@ -203,10 +203,10 @@ func (l losses) count(t *telling, down bool) {
 	l[link] = n
 }
 
-func leftOut(steps int) Sentence { return Sentence{Text: fmt.Sprintf("… %d more …", steps)} }
+func leftOut(steps int) clause { return clause{predicate: fmt.Sprintf("… %d more …", steps)} }
 
 // between tells of links on which much was lost between two sentences.
-func (s *story) between(lost losses, begun bool) (list []Sentence) {
+func (s *story) between(lost losses, begun bool) (list []clause) {
 	links := slices.SortedFunc(maps.Keys(lost), func(a, b [2]sim.NodeID) int {
 		return cmp.Or(cmp.Compare(lost[b].way, lost[a].way), cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1]))
 	})
@@ -224,7 +224,7 @@ func (s *story) between(lost losses, begun bool) (list []Sentence) {
 	}
 	clear(lost)
 	if len(most) > 0 && begun {
-		list = append(list, Sentence{Text: "Meanwhile " + enumerate(most) + " are lost."})
+		list = append(list, clause{predicate: "Meanwhile " + enumerate(most) + " are lost."})
 	}
 	return list
 }
@@ -250,49 +250,70 @@ func (s *story) goesOn(last []*telling, t *telling) bool {
 	return false
 }
 
-// sentence tells steps that belong together.
-func (s *story) sentence(all []*telling) string {
+// clause is a sentence whose parts are still separate, so that alike can merge those that differ only in their subject.
+type clause struct {
+	step      uint64
+	at        clock.Time
+	subject   string // a node or a fault; empty if the predicate is the whole sentence
+	predicate string
+	stative   bool // its verb is "is"
+}
+
+// describeSteps describes steps that belong together.
+func (s *story) describeSteps(all []*telling) clause {
 	t := all[0]
-	who := s.name(t.actor())
+	c := clause{step: t.N, at: t.At, subject: s.name(t.actor()), predicate: s.predicate(all), stative: t.stative}
+	if t.Kind == sim.KindFault {
+		c.subject, c.stative = t.Text, true
+		if strings.Contains(t.Text, " ") { // a list of faults with parameters would be hard to read
+			c.subject, c.predicate = "", t.Text+" "+c.predicate
+		}
+	}
+	return c
+}
+
+// predicate is the sentence about some steps, without its subject.
+func (s *story) predicate(all []*telling) string {
+	t := all[0]
 	switch t.Kind {
 	case sim.KindInvoke:
 		number, _ := t.Operation()
-		text := fmt.Sprintf("%s invokes %s (%s)", who, brief(t.say, mostText), number)
+		text := fmt.Sprintf("invokes %s (%s)", brief(t.say, mostText), number)
 		if len(all) > 1 {
 			text += ", and " + s.outcome(all[1], "")
 		}
 		return text + "."
 	case sim.KindReturn:
 		number, _ := t.Operation()
-		return fmt.Sprintf("%s %s.", who, s.outcome(t, number))
+		return s.outcome(t, number) + "."
 	case sim.KindCrash, sim.KindPause:
 		if end := t.ended; end != nil && end.Kind != sim.KindCrash {
-			return fmt.Sprintf("%s %s, and at %s it %s.", who, t.say, end.At, end.say)
+			return fmt.Sprintf("%s, and at %s it %s.", t.say, end.At, end.say)
 		}
-		return who + " " + t.say + "."
+		return t.say + "."
 	case sim.KindFault:
 		switch {
 		case t.ended == nil:
-			return t.say + " is active from now on."
+			return "is active from now on."
 		case t.ended.At == t.At:
-			return t.say + " is injected."
+			return "is injected."
 		}
-		return fmt.Sprintf("%s is active until %s.", t.say, t.ended.At)
+		return fmt.Sprintf("is active until %s.", t.ended.At)
 	case sim.KindDrop:
 		var deaf []string
 		for _, t := range all {
 			deaf = append(deaf, s.name(t.Node))
 		}
 		deaf = slices.Compact(slices.Sorted(slices.Values(deaf)))
-		return fmt.Sprintf("%s %s, but the message is lost on the way to %s.", who, brief(t.say, mostText), enumerate(deaf))
+		return fmt.Sprintf("%s, but the message is lost on the way to %s.", brief(t.say, mostText), enumerate(deaf))
 	case sim.KindDeliver:
-		text := fmt.Sprintf("%s %s from %s", who, brief(t.say, mostText), s.name(t.Peer))
+		text := fmt.Sprintf("%s from %s", brief(t.say, mostText), s.name(t.Peer))
 		if t.repeated {
 			text += " again"
 		}
 		return strings.Join(append([]string{text}, s.says(all[1:])...), ", and ") + "."
 	}
-	text := who + " " + strings.Join(s.says(all), ", and ")
+	text := strings.Join(s.says(all), ", and ")
 	if t := all[len(all)-1]; t.N == s.header.Step {
 		if before := s.before(t); before != nil {
 			text += fmt.Sprintf(", as it did at %s", before.At)
@@ -350,7 +371,6 @@ func (s *story) says(all []*telling) (list []string) {
 
 // outcome tells how an operation ends. It names the operation's number, or, if the sentence has named it already, the time.
 func (s *story) outcome(t *telling, number string) string {
-	out, result, _ := strings.Cut(t.say, " ")
 	which, abandoned := " of "+number, "on "+number
 	if number == "" {
 		which, abandoned = fmt.Sprintf(" at %s", t.At), fmt.Sprintf("at %s", t.At)
@@ -358,13 +378,14 @@ func (s *story) outcome(t *telling, number string) string {
 	if t.answer != nil {
 		which += " from " + s.name(t.answer.Peer)
 	}
-	switch out {
-	case sim.Fail.String():
+	result, out := t.Return(), "ok"
+	switch result.Outcome {
+	case sim.Fail:
 		out = "failed"
-	case sim.Info.String():
+	case sim.Info:
 		return "gives up " + abandoned + " without knowing whether it took effect"
 	}
-	return strings.TrimSpace(fmt.Sprintf("receives the result%s: %s %s", which, out, s.excerpt(result, mostText)))
+	return strings.TrimSpace(fmt.Sprintf("receives the result%s: %s %s", which, out, s.excerpt(result.Output, mostText)))
 }
 
 // unheard tells what had not come, by way of other servers, to who answered the last of the operations that show the
@@ -451,71 +472,63 @@ func enumerate(list []string) string {
 const soon = clock.Time(50 * time.Millisecond)
 
 // alike joins sentences that say the same of different nodes: neighbours, and others that are near, with the time of those.
-func (s *story) alike(list []Sentence) (out []Sentence) {
-	type group struct {
-		nodes []string // of which a sentence is true
-		also  []string // all but the first, as they are told
-	}
-	var groups []group // of each sentence in out
-	rest := func(e Sentence) string {
-		_, rest, _ := strings.Cut(e.Text, " ")
-		return rest
-	}
-	// same is the place of the sentence that a node can join; -1 for none. What a node does keeps its order.
-	same := func(e Sentence, who string) int {
-		const near = 8
-		for i := len(out) - 1; i >= max(0, len(out)-near); i-- {
-			neighbour := i == len(out)-1
-			switch {
-			case out[i].Step == 0 && e.Step != 0 || slices.Contains(groups[i].nodes, who) || !neighbour && !s.isNode(who):
-				return -1
-			case rest(out[i]) == rest(e) && (out[i].Step != 0) == (e.Step != 0) && (e.Step != 0 || s.isNode(who)):
-				return i
-			}
-		}
-		return -1
-	}
-	for _, e := range list {
-		who, _, _ := strings.Cut(e.Text, " ")
-		i := same(e, who)
+func (s *story) alike(list []clause) (out []Sentence) {
+	var groups []group
+	for _, c := range list {
+		i := findGroup(groups, c, s.isNode(c.subject))
 		if i < 0 {
-			out, groups = append(out, e), append(groups, group{nodes: []string{who}})
+			groups = append(groups, group{clause: c, subjects: []string{c.subject}})
 			continue
 		}
-		g := &groups[i]
-		g.nodes = append(g.nodes, who)
-		if i < len(out)-1 || e.At-out[i].At > soon {
-			who += fmt.Sprintf(" at %s", e.At)
+		g, who := &groups[i], c.subject
+		g.subjects = append(g.subjects, who)
+		if i < len(groups)-1 || c.at-g.at > soon {
+			who += fmt.Sprintf(" at %s", c.at)
 		}
 		g.also = append(g.also, who)
 	}
-	for i, g := range groups {
-		if len(g.also) == 0 {
-			continue
-		}
-		verb := "do"
-		switch is := strings.HasPrefix(rest(out[i]), "is "); {
-		case is && len(g.also) == 1:
-			verb = "is"
-		case is:
-			verb = "are"
-		case len(g.also) == 1:
-			verb = "does"
-		}
-		out[i].Text = fmt.Sprintf("%s; so %s %s.", strings.TrimSuffix(out[i].Text, "."), verb, enumerate(g.also))
+	for _, g := range groups {
+		out = append(out, Sentence{g.step, g.at, g.String()})
 	}
 	return out
 }
 
-// tokens are the words of a text that are more than a number or a small word: names, keys, values, ids.
-func tokens(text string) []string {
-	var list []string
-	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\n,;:()[]{}\"'=→", r) }) {
-		if strings.ContainsAny(word, "0123456789") && strings.ContainsFunc(word, func(r rune) bool { return r < '0' || r > '9' }) {
-			list = append(list, word)
+// group is a clause that is true of several subjects.
+type group struct {
+	clause
+	subjects []string
+	also     []string // all but the first, as they are printed
+}
+
+// findGroup returns the index of the group that a clause can join, or -1. The events of one node keep their order.
+func findGroup(groups []group, c clause, ofNode bool) int {
+	const near = 8
+	for i := len(groups) - 1; i >= max(0, len(groups)-near); i-- {
+		g, neighbour := groups[i], i == len(groups)-1
+		switch {
+		case g.step == 0 && c.step != 0 || slices.Contains(g.subjects, c.subject) || !neighbour && !ofNode:
+			return -1
+		case g.predicate == c.predicate && (g.step != 0) == (c.step != 0):
+			return i
 		}
 	}
-	return list
+	return -1
+}
+
+func (g group) String() string {
+	text := strings.TrimPrefix(g.subject+" "+g.predicate, " ")
+	verb := "do"
+	switch {
+	case len(g.also) == 0:
+		return text
+	case g.stative && len(g.also) == 1:
+		verb = "is"
+	case g.stative:
+		verb = "are"
+	case len(g.also) == 1:
+		verb = "does"
+	}
+	return fmt.Sprintf("%s; so %s %s.", strings.TrimSuffix(text, "."), verb, enumerate(g.also))
 }
 
 // words are the compiled words of a trace.
@@ -558,7 +571,7 @@ func (w *words) say(step *trace.Step, node string, t *telling) bool {
 		expand := func(template string) string {
 			return string(rule.ExpandString(nil, strings.ReplaceAll(template, "$node", node), step.Text, m))
 		}
-		t.say = expand(rule.Say)
+		t.say, t.stative = expand(rule.Say), rule.Stative()
 		for _, a := range rule.About {
 			t.about = append(t.about, expand(a))
 		}

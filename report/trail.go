@@ -160,10 +160,11 @@ func (s *story) includeLostReply(first, again *telling) {
 }
 
 // describeDuplicates tells of what a node said of a value more than once: what is alike but for one word, such as the number of a record.
-func (s *story) describeDuplicates(tr *trail) (list []Sentence) {
+func (s *story) describeDuplicates(tr *trail) []Sentence {
 	type claim struct {
-		node  sim.NodeID
-		blank string // what is said, without the word
+		node          sim.NodeID
+		before, after string // the words around the one that varies
+		stative       bool
 	}
 	variants := map[claim][]string{}
 	var claims []claim
@@ -178,9 +179,7 @@ func (s *story) describeDuplicates(tr *trail) (list []Sentence) {
 			if i < 0 {
 				continue
 			}
-			blank := slices.Clone(words)
-			blank[i] = "%s"
-			c := claim{t.Node, strings.Join(blank, " ")}
+			c := claim{t.Node, strings.Join(words[:i], " "), strings.Join(words[i+1:], " "), t.stative}
 			if variants[c] == nil {
 				claims = append(claims, c)
 				variants[c] = []string{before[i]}
@@ -191,6 +190,7 @@ func (s *story) describeDuplicates(tr *trail) (list []Sentence) {
 		}
 		said[t.Node] = append(said[t.Node], words)
 	}
+	var list []clause
 	for i, c := range claims {
 		// Of what a node says of each alike, the last is enough: that it applied them, not that it had and committed them.
 		more := slices.ContainsFunc(claims[i+1:], func(later claim) bool { return later.node == c.node && slices.Equal(variants[later], variants[c]) })
@@ -199,10 +199,8 @@ func (s *story) describeDuplicates(tr *trail) (list []Sentence) {
 			for i := range v[:len(v)-1] {
 				v[i] = strings.TrimRight(v[i], ",:;")
 			}
-			said := strings.Replace(c.blank, "%s", enumerate(v), 1)
-			said = strings.Replace(said, "record "+v[0], "records "+v[0], 1)
-			said = strings.Replace(said, "entry "+v[0], "entries "+v[0], 1)
-			list = append(list, Sentence{Text: fmt.Sprintf("%s %s.", s.name(c.node), said)})
+			said := strings.TrimSpace(trace.Pluralize(c.before) + " " + enumerate(v) + " " + c.after)
+			list = append(list, clause{subject: s.name(c.node), predicate: said + ".", stative: c.stative})
 		}
 	}
 	return s.alike(list)
@@ -341,6 +339,10 @@ func wordEnds(text string, atEnd bool) bool {
 		return !inWord(at(1))
 	}
 	return true
+}
+
+func inWord(c string) bool {
+	return c != "" && (c[0] >= '0' && c[0] <= '9' || c[0] >= 'a' && c[0] <= 'z' || c[0] >= 'A' && c[0] <= 'Z')
 }
 
 // isListElement reports whether a word of a text has a neighbour that looks like it, but for its digits: then it is one of many.

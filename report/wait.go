@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -13,7 +12,7 @@ import (
 // waits tells, where something has not come about, who was still waiting for what, and how those came to a stand that the
 // violation is about.
 func (s *story) waits() []Sentence {
-	if !strings.HasPrefix(s.header.Property, "eventually ") {
+	if !s.header.IsLiveness() {
 		return nil
 	}
 	return append(s.unanswered(), s.stands()...)

@@ -3,7 +3,6 @@ package trace
 import (
 	"io"
 	"slices"
-	"strconv"
 	"sync"
 
 	"github.com/seedbed-sim/seedbed/sim"
@@ -160,20 +159,4 @@ func Text(v any) string {
 		return "nil"
 	}
 	return string(p.render(s, addr)) // there is nobody to remember it for
-}
-
-// op renders a client operation as it stands: "#12 put(x, 1)" at first, then "#12 ok 1".
-func (p *printer) op(kind sim.Kind, op *sim.Op) *phrase {
-	p.begin(MaxText)
-	p.buf = append(strconv.AppendInt(append(p.buf, '#'), int64(op.ID), 10), ' ')
-	if kind == sim.KindInvoke {
-		p.addAny(op.Input)
-	} else {
-		p.add(op.Outcome.String())
-		if op.Outcome == sim.OK && op.Output != nil {
-			p.buf = append(p.buf, ' ')
-			p.addAny(op.Output)
-		}
-	}
-	return p.phrase(p.text(MaxText))
 }

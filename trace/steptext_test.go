@@ -55,3 +55,34 @@ func TestVerdictsAreParsedAsHarnessPrintsThem(t *testing.T) {
 		assert.Equal(t, verdict == checkers.Invalid, o.Violated(), o.Verdict)
 	}
 }
+
+func TestPropertiesAreParsedAsCheckersPrintThem(t *testing.T) {
+	var set checkers.Set
+	assert.True(t, (&trace.Outcome{Property: set.Eventually("a leader").String()}).IsLiveness())
+	assert.False(t, (&trace.Outcome{Property: set.Always("eventually a leader").String()}).IsLiveness())
+}
+
+func TestReturnsAreParsedAsTheyAreRecorded(t *testing.T) {
+	for text, op := range map[string]sim.Op{
+		"#12 ok [1 2]": {ID: 12, Outcome: sim.OK, Output: []int{1, 2}},
+		"#12 ok":       {ID: 12, Outcome: sim.OK},
+		"#12 fail":     {ID: 12, Outcome: sim.Fail},
+		"#12 info":     {ID: 12, Outcome: sim.Info},
+	} {
+		step := trace.Step{Text: trace.ReturnText(&op)}
+		assert.Equal(t, text, step.Text)
+		number, rest := step.Operation()
+		assert.Equal(t, "#12", number)
+		assert.Equal(t, op.Outcome, step.Return().Outcome, text)
+		assert.Equal(t, rest, step.Return().String())
+	}
+	assert.Equal(t, trace.Return{Outcome: sim.Info, Output: "okay then"}, (&trace.Step{Text: "#1 okay then"}).Return())
+}
+
+func TestDetailsNameSubjects(t *testing.T) {
+	const detail = `n3 commits 4/2 in term 31, but c1 read "v17" (#5)`
+	assert.Equal(t, []string{"n3", "4/2", "c1", "v17", "#5"}, trace.Identifiers(detail))
+	for phrase, want := range map[string]bool{"term 31": true, "n3": true, "term 3": false, "erm 31": false, "": false} {
+		assert.Equal(t, want, trace.Mentions(detail, phrase), phrase)
+	}
+}

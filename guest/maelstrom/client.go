@@ -159,7 +159,7 @@ func (c *client) recordCall(call Call, k *kind, fields map[string]any) (answer s
 }
 
 func (c *client) reportBadReply(asked, how string, body object) {
-	c.p.Emit(Mistake{fmt.Sprintf("%s answers %s with a message %s: %s", c.node, asked, how, excerpt(string(encode(body))))})
+	c.p.Emit(Mistake{fmt.Sprintf("%s replied to %s with a message %s: %s", c.node, asked, how, excerpt(string(encode(body))))})
 }
 
 // sendRequest sends one, and returns the answer; nil if none came in time.
@@ -202,7 +202,7 @@ func (c *Cluster) describeWait() string {
 	for _, one := range c.consoles {
 		if one != nil && !one.ready() {
 			kind := c.greetings()[one.greeted]
-			return fmt.Sprintf(`%s has not answered %s: it should print {"src": %q, "dest": %q, "body": {"type": "%s_ok", "in_reply_to": %d}}`,
+			return fmt.Sprintf(`%s has not replied to %s: it should print {"src": %q, "dest": %q, "body": {"type": "%s_ok", "in_reply_to": %d}}`,
 				one.name, kind, one.name, greeter, kind, one.greeted+1)
 		}
 	}

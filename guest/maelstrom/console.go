@@ -122,15 +122,15 @@ func (c *console) parseMessage(text string) (*Message, header, error) {
 	var fields object
 	var h header
 	if json.Unmarshal([]byte(text), &fields) != nil || json.Unmarshal([]byte(text), &l) != nil {
-		return nil, h, fmt.Errorf("prints a line that is no message: %q; a message is {\"src\": …, \"dest\": …, \"body\": {…}}, and all else belongs on standard error", excerpt(text))
+		return nil, h, fmt.Errorf("printed a line that is not a message: %q; messages have the form {\"src\": …, \"dest\": …, \"body\": {…}}, and logs belong on standard error", excerpt(text))
 	}
 	bad := func(why string, args ...any) (*Message, header, error) {
-		return nil, h, fmt.Errorf("prints a message %s: %s", fmt.Sprintf(why, args...), excerpt(text))
+		return nil, h, fmt.Errorf("printed a message %s: %s", fmt.Sprintf(why, args...), excerpt(text))
 	}
 	nodes := strings.Join(c.cluster.nodes, ", ")
 	switch name, unknown := fields.unknownField([]string{"src", "dest", "body", "id"}); {
 	case unknown:
-		return bad("with the field %q, where Maelstrom allows only src, dest, body and id", name)
+		return bad("with the field %q, but Maelstrom allows only src, dest, body and id", name)
 	case !c.cluster.exists(l.Src): // any other will do: a node may forward a message as it came
 		return bad("whose src is %q, which does not exist (the nodes are %s)", l.Src, nodes)
 	case l.Dest == "":
@@ -161,12 +161,12 @@ func (c *console) takeAnswer(env sim.Env, m *Message, h header) error {
 	}
 	asked := c.cluster.greetings()[c.greeted]
 	if h.Type != asked+"_ok" {
-		return fmt.Errorf("answers %s with %s (%d %s), and not with %s_ok", asked, h.Type, h.Code, h.Text, asked)
+		return fmt.Errorf("replied to %s with %s (%d %s) instead of %s_ok", asked, h.Type, h.Code, h.Text, asked)
 	}
 	var body object
 	if asked != "init" && json.Unmarshal([]byte(m.Body), &body) == nil { // Maelstrom has no schema for init_ok
 		if wrong := acknowledged.checkAnswer(body); wrong != "" {
-			return fmt.Errorf("answers %s with a message %s: %s", asked, wrong, excerpt(m.Body))
+			return fmt.Errorf("replied to %s with a message %s: %s", asked, wrong, excerpt(m.Body))
 		}
 	}
 	if !c.cluster.started {

@@ -108,11 +108,11 @@ func TestEachKindOfOperationMustSucceed(t *testing.T) {
 
 func TestAnswersMustFitMaelstromsSchemas(t *testing.T) {
 	for _, test := range []struct{ workload, mistake, detail string }{
-		{"echo", "extra", `has the field "node", where Maelstrom allows only type, in_reply_to, msg_id, echo`},
-		{"broadcast", "extra in topology", `answers topology with a message that has the field "node"`},
+		{"echo", "extra", `has the field "node", but Maelstrom allows only type, in_reply_to, msg_id, echo`},
+		{"broadcast", "extra in topology", `replied to topology with a message that has the field "node"`},
 		{"echo", "null id", "whose msg_id is not an integer"},
 		{"g-counter", "null value", "whose value is not an integer"},
-		{"echo", "untagged", `with the field "Body", where Maelstrom allows only src, dest, body and id`},
+		{"echo", "untagged", `with the field "Body", but Maelstrom allows only src, dest, body and id`},
 		{"echo", "forges", `whose src is "n9", which does not exist (the nodes are n0, n1, n2)`},
 	} {
 		s := cluster(t, test.workload, test.mistake)
@@ -147,9 +147,9 @@ func TestOutputUsesMaelstromsNodeIDs(t *testing.T) {
 	var b bytes.Buffer
 	require.NoError(t, f.Write(&b, ""))
 	text := strings.Join(strings.Fields(b.String()), " ")
-	assert.Contains(t, text, `protocol": n1 prints a message`)
+	assert.Contains(t, text, `protocol": n1 printed a message`)
 	assert.Contains(t, text, "n1 deliver c2")
-	assert.Contains(t, text, "n1 fact n1 prints a message", "text that has the id already is not renamed again")
+	assert.Contains(t, text, "n1 fact n1 printed a message", "text that has the id already is not renamed again")
 	assert.Contains(t, text, "Partition{n0|n1|n2}")
 	assert.NotContains(t, text, "n3")
 }

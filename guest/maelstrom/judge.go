@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
@@ -39,9 +37,6 @@ func (t Test) Judge(r *harness.Run) {
 	r.Checks.Add(w.name+" keeps its promise", checkers.Join(results...))
 }
 
-// atLine is where package histories tells of a line.
-var atLine = regexp.MustCompile(`^line \d+: (in the field "value": )?`)
-
 func (t Test) checkHistory(ops []*sim.Op) checkers.Result {
 	model, err := histories.FindModel(t.Workload)
 	if err != nil {
@@ -51,8 +46,7 @@ func (t Test) checkHistory(ops []*sim.Op) checkers.Result {
 	file := bytes.NewReader(encodeHistory(ops, t.workload().eventual))
 	_, result, err := histories.Check(file, model, histories.Options{Format: histories.JSON, Level: level})
 	if err != nil { // an answer is not of the form that it should have
-		why := atLine.ReplaceAllString(cmp.Or(errors.Unwrap(err), err).Error(), "") // the wrapper is about the format of files
-		return checkers.Result{Verdict: checkers.Invalid, Anomaly: "malformed answer", Detail: why}
+		return checkers.Result{Verdict: checkers.Invalid, Anomaly: "malformed answer", Detail: histories.Reason(err)}
 	}
 	result.Ops, result.Shown = findRunOperations(ops, result.Ops), findRunOperations(ops, result.Shown)
 	return result

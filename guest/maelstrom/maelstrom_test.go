@@ -76,7 +76,7 @@ func TestWrongNodesAreFound(t *testing.T) {
 	const seeds = 30
 	for _, test := range []struct{ workload, mistake, property, detail string }{
 		{"broadcast", "hasty", "broadcast keeps its promise", "which no later read contains"},
-		{"echo", "deaf", "echo keeps its promise", `and gets "what?"`},
+		{"echo", "deaf", "echo keeps its promise", `but received "what?"`},
 		{"g-counter", "early", "g-counter keeps its promise", "is not a possible total"},
 		{"g-set", "hasty", "g-set keeps its promise", "which no later read contains"},
 		{"kafka", "torn", "kafka keeps its promise", "lost write"},
@@ -87,9 +87,9 @@ func TestWrongNodesAreFound(t *testing.T) {
 
 		{"echo", "led", "nodes are available", "operations succeeded; the first that did not is echo \"Please echo"},
 
-		{"echo", "chatty", "nodes speak Maelstrom's protocol", `n0 prints a line that is no message: "hello"`},
-		{"echo", "untyped", "nodes speak Maelstrom's protocol", "prints a message without a type"},
-		{"echo", "silent", "clients are served", "n0 has not answered init"},
+		{"echo", "chatty", "nodes speak Maelstrom's protocol", `n0 printed a line that is not a message: "hello"`},
+		{"echo", "untyped", "nodes speak Maelstrom's protocol", "printed a message without a type"},
+		{"echo", "silent", "clients are served", "n0 has not replied to init"},
 		{"echo", "faint", "no program panics", "too much"},
 		{"echo", "quits", "no node ends", "exited with code 3"},
 	} {

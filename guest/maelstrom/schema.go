@@ -72,7 +72,7 @@ func (k *kind) checkAnswer(body object) string {
 	case k.answer != "" && value == nil:
 		return "without " + k.answer
 	case unknown:
-		return fmt.Sprintf("that has the field %q, where Maelstrom allows only %s", name, strings.Join(allowed, ", "))
+		return fmt.Sprintf("that has the field %q, but Maelstrom allows only %s", name, strings.Join(allowed, ", "))
 	case id != nil && !isInteger(id):
 		return "whose msg_id is not an integer"
 	case k.shape.fits != nil && !k.shape.fits(value):

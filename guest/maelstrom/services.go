@@ -46,7 +46,7 @@ func (c *Cluster) runService(p *sim.Proc, name string, s service) {
 			continue
 		}
 		var q question
-		answer := errorReply(notSupported, "it is no request that "+name+" knows")
+		answer := errorReply(notSupported, name+" does not support this request")
 		if json.Unmarshal([]byte(m.Body), &q) == nil {
 			if a := s.handle(m.From, q); a != nil {
 				answer = a

@@ -26,7 +26,7 @@ func init() {
 		Strike: func(f HandOver, on *nemesis.Scene, node sim.NodeID, _ time.Duration) func() {
 			leader, ok := Leader(on.World).(replicated.HandingOver)
 			if !ok {
-				on.Moot(f, node, "has no leader to ask")
+				on.Moot(f, node, "cannot take over: the group has no leader")
 				return nil
 			}
 			on.Struck(f)
@@ -119,7 +119,7 @@ func init() {
 
 func (f ReplaceDisk) inject(on *nemesis.Scene, node sim.NodeID, until time.Duration) (heal func()) {
 	if !canLoseDisk(on, node) {
-		on.Moot(f, node, "has a disk that the group needs")
+		on.Moot(f, node, "cannot lose its disk: the group needs it for a quorum, or has no other established leader")
 		return nil
 	}
 	on.Struck(f)
@@ -174,7 +174,7 @@ func disksOf(on *nemesis.Scene, node sim.NodeID) uint32 {
 // requestReconfiguration asks whoever leads the latest term.
 func requestReconfiguration(f nemesis.Fault, on *nemesis.Scene, node sim.NodeID, choose func(now replicated.Members) []replicated.Move) (heal func()) {
 	if _, ok := Leader(on.World).(replicated.Reseating); !ok {
-		on.Moot(f, node, "has no leader to ask")
+		on.Moot(f, node, "keeps its role: the group has no leader")
 		return nil
 	}
 	on.Struck(f)

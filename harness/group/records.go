@@ -93,7 +93,7 @@ func logOp(o nemesis.Op) replicated.LogOp {
 	case "read", "scan":
 		offset, count, err := readRange(o.Arg)
 		if err != nil {
-			panic("group: the offset of " + o.String() + " is no number")
+			panic("group: the offset of " + o.String() + " is not a number")
 		}
 		op := replicated.LogOp{Kind: replicated.LogRead, Offset: offset, Count: count}
 		if o.Kind == "read" {

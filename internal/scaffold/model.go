@@ -127,7 +127,7 @@ func locateSeedbed(info *debug.BuildInfo, checkout string) (version, replacement
 	case checkout != "":
 		return "v0.0.0", checkout, nil
 	}
-	return "", "", fmt.Errorf("this binary is no released version of seedbed, and its source is not where it was built; "+
+	return "", "", fmt.Errorf("this binary is not a released version of seedbed, and its source is not where it was built; "+
 		"in a module, run \"go mod edit -replace %s=CHECKOUT\", then init again", seedbedModule)
 }
 

@@ -18,14 +18,14 @@ var (
 		"A key-value store on etcd's Raft is linearizable.", protocol(replicated.NewKV, nil)))
 
 	records = withRare(group.Records("etcdraft/log",
-		"A log of records on etcd's Raft: an append returns the record's offset, ranges are read back.", protocol(replicated.NewRecords, nil)))
+		"A log of records on etcd's Raft: an append returns the record's offset, and clients read ranges back.", protocol(replicated.NewRecords, nil)))
 
 	membership = withChanges(withRare(group.KV("etcdraft/membership",
-		"The store goes on while members come, go, and get or lose their votes.", protocol(replicated.NewKV, drawFounders))))
+		"The store stays available while members join, leave, and are promoted or demoted.", protocol(replicated.NewKV, drawFounders))))
 
 	// See docs/bugs/etcd-raft.md for what is wrong with it. That is so rare that no sweep can be expected to show it.
 	abdication = withChanges(withRare(group.KV("etcdraft/abdication",
-		"Leaders may take their own votes away. In one of some 20,000 seeds, there is never a leader again.",
+		"Leaders may demote themselves. In about one seed in 20,000, no leader is ever elected again.",
 		protocol(replicated.NewKV, func(o *options) {
 			drawFounders(o)
 			o.Abdicates = true
@@ -38,7 +38,7 @@ var (
 	// The library has a single voter answer reads at once. After a restart it may not know yet what is committed: the disk need not have
 	// that. Larger groups wait for the first entry of their term. It takes a member that goes on while the disk works, in either way.
 	alone = withAnomaly(group.KV("etcdraft/alone",
-		"A demonstration: the only member of a group restarts, and reads what was true before a write.",
+		"A demonstration: the only member of a group restarts, and serves a stale read.",
 		protocol(replicated.NewKV, func(o *options) { o.Overlap, o.Hasty = !o.Async, true })))
 )
 

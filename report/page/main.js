@@ -1,7 +1,8 @@
 import {Trace} from "./trace.js";
 import {source, story} from "./source.js";
 import {Asked} from "./asked.js";
-import {Run, violated} from "./run.js";
+import {Run} from "./run.js";
+import {violated} from "./steptext.js";
 import {View} from "./view.js";
 import {pacer} from "./tasks.js";
 import {el, shown, clip, headline} from "./text.js";

@@ -3,6 +3,7 @@
 
 import {duration} from "./text.js";
 import {Logs} from "./logs.js";
+import {parseReturn, splitOperation, violated} from "./steptext.js";
 
 // The kinds of steps, as in trace.kinds.
 export const K = {deliver: 1, drop: 2, timer: 3, boot: 4, crash: 5, pause: 6, resume: 7, sync: 8, fact: 9, fault: 10, invoke: 11, return: 12};
@@ -200,7 +201,7 @@ export class Run {
 			this.play(of, i, note.role);
 			return;
 		}
-		const m = /^#(\d+) ?([^]*)$/.exec(note.text), id = m ? m[1] : "?" + p, text = m ? m[2] : note.text;
+		const {id = "?" + p, text} = splitOperation(note.text);
 		if (k === K.invoke) {
 			const op = {id, place: p, from: i, to: -1, input: text, outcome: "pending", output: ""};
 			this.operations.push(op);
@@ -210,10 +211,7 @@ export class Run {
 		const op = this.open.get(id);
 		if (!op) return;
 		this.open.delete(id);
-		const said = /^(ok|fail|info)\b ?([^]*)$/.exec(text);
-		op.to = i;
-		op.outcome = said ? said[1] : "info";
-		op.output = said ? said[2] : text;
+		Object.assign(op, {to: i}, parseReturn(text));
 	}
 
 	// state is that of the life that place p has at index i; undefined before the first.
@@ -340,9 +338,6 @@ class Indexes {
 		return low;
 	}
 }
-
-// violated tells whether a run violates its property: it does not where the check is undecided.
-export function violated(h) { return !!h.property && !/^unknown /.test(h.verdict ?? ""); }
 
 // violation is where it was seen: an index, or -1 for when all was over; undefined if there is none in sight.
 function violation(trace) {

@@ -1,6 +1,6 @@
 // What came of the run: the violation, its story, and how to repeat it.
 
-import {violated} from "./run.js";
+import {violated} from "./steptext.js";
 import {said, valued} from "./query.js";
 import {el, duration, span, time, grouped, count, shown, lines} from "./text.js";
 

@@ -222,7 +222,7 @@ func (f Forget) inject(on *nemesis.Scene, node sim.NodeID, until time.Duration) 
 		}
 	}
 	if lost > spare {
-		on.Moot(f, node, "has a log that the others need")
+		on.Moot(f, node, "cannot lose its log: too many replicas are down or recovering")
 		return nil
 	}
 	on.Struck(f)

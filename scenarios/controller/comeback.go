@@ -40,7 +40,7 @@ func (f Comeback) inject(on *nemesis.Scene, machine sim.NodeID, until time.Durat
 		}
 	}
 	if slices.Contains(servers, machine) {
-		on.Moot(f, machine, "is no machine")
+		on.Moot(f, machine, "is not a machine")
 		return nil
 	}
 	on.Struck(f)

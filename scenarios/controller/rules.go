@@ -195,7 +195,7 @@ func (r *rules) checkStatus(now *controller.Sight, seen *controller.Object, next
 	fits := next.Good == want.Good && next.GivenUp == want.GivenUp && (complete || !claimsComplete) &&
 		seen.Deleting == (next.Phase == controller.Destroying)
 	r.status.Check(fits, func() string {
-		return fmt.Sprintf("%v gets the status %+v, with %d instances of which %d are ready with %s", seen, next, c.live, c.ready, service.Wanted().Name)
+		return fmt.Sprintf("%v is given the status %+v, but has %d instances, of which %d are ready with %s", seen, next, c.live, c.ready, service.Wanted().Name)
 	})
 }
 

@@ -32,7 +32,7 @@ func init() {
 
 func (f Takeover) inject(on *nemesis.Scene, heir sim.NodeID, until time.Duration) (heal func()) {
 	if !isManager(on.World, heir) {
-		on.Moot(f, heir, "is no manager")
+		on.Moot(f, heir, "is not a manager")
 		return nil
 	}
 	on.Struck(f)

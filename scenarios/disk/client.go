@@ -101,7 +101,7 @@ func padRecord(value string, size int) string {
 func journalOp(o nemesis.Op) JournalOp {
 	n, err := strconv.Atoi(o.Arg)
 	if err != nil && o.Arg != "" {
-		panic("the argument of " + o.String() + " is no number")
+		panic("the argument of " + o.String() + " is not a number")
 	}
 	op := JournalOp{Kind: o.Kind}
 	switch o.Kind {

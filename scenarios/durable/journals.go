@@ -191,7 +191,7 @@ func (j *journals) checkStep(f *durable.Journaled) {
 		return fmt.Sprintf("step %d of %s belongs to attempt %d, but the latest attempt is %d", f.Index, f.ID, f.Epoch, v.epoch)
 	})
 	j.once.Check(f.Index == v.steps && (!v.returned || f.Kind == durable.Told), func() string {
-		return fmt.Sprintf("step %d of %s comes after %d steps", f.Index, f.ID, v.steps)
+		return fmt.Sprintf("step %d of %s is appended to a journal of %d steps", f.Index, f.ID, v.steps)
 	})
 	v.steps++
 	j.run.Contents.Add("steps journaled", 1)

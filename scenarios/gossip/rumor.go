@@ -138,7 +138,7 @@ func buildRumor(r *harness.Run) {
 func (g rumorGroup) tell(p *sim.Proc, client int, op nemesis.Op) {
 	id, err := rumorID(op)
 	if err != nil {
-		panic("gossip/rumor: " + op.Value + " is no rumor")
+		panic("gossip/rumor: " + op.Value + " is not a rumor")
 	}
 	u := &gossip.Update{ID: id, Text: fmt.Sprintf("c%d says %s", client, op.Value)}
 	p.Emit(rumorAsked{u})

@@ -171,7 +171,7 @@ func buildDual(r *harness.Run, c olep.ApplicationConfig) {
 	if c.TwoPhase {
 		name = "prepared transactions are decided"
 		wait.Await = func() (progress uint64, ok bool) { return k.resolved, done() && len(k.inDoubt()) == 0 }
-		wait.Waiting = func() string { return cmp.Or(strings.Join(k.inDoubt(), "; "), "some are still to come") }
+		wait.Waiting = func() string { return cmp.Or(strings.Join(k.inDoubt(), "; "), "some updates are still pending") }
 	}
 	r.Liveness(name, wait)
 }

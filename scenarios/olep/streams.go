@@ -335,7 +335,7 @@ func (k *streams) output(part *streamPart, e *olep.Entry) {
 	n, _ := strconv.Atoi(e.Value)
 	if k.exact {
 		k.outputs.Check(n == part.counts[e.Key]+1, func() string {
-			return fmt.Sprintf("%s comes after %d", e, part.counts[e.Key])
+			return fmt.Sprintf("%s follows count %d", e, part.counts[e.Key])
 		})
 	}
 	part.counts[e.Key] = n
@@ -344,7 +344,7 @@ func (k *streams) output(part *streamPart, e *olep.Entry) {
 func (k *streams) moves(part *streamPart, e *olep.Entry) {
 	n, _ := strconv.ParseUint(e.Value, 10, 64)
 	if k.exact {
-		k.forward.Check(olep.LSN(n) > part.position, func() string { return fmt.Sprintf("%s comes after %d", e, part.position) })
+		k.forward.Check(olep.LSN(n) > part.position, func() string { return fmt.Sprintf("%s does not advance past position %d", e, part.position) })
 	}
 	part.position = olep.LSN(n)
 }

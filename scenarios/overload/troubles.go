@@ -69,7 +69,7 @@ func injectTrouble(on *nemesis.Scene, f nemesis.Fault, begin, end service.Troubl
 	const id = sim.NodeID(1)
 	system, ok := on.World.Node(id).(*service.System)
 	if !ok || !on.World.Up(id) {
-		on.Moot(f, id, "has no services")
+		on.Moot(f, id, "runs no services")
 		return nil
 	}
 	on.Struck(f)

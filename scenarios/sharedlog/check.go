@@ -77,7 +77,7 @@ func newCheck(r *harness.Run, skipsHoles bool) *check {
 	single, latest := r.Checks.Always("each epoch has one projection"), sharedlog.Epoch(0)
 	sim.On(r.World, func(_ *sim.Step, f sharedlog.Installed) {
 		if latest > 0 {
-			single.Check(f.Projection.Epoch > latest, func() string { return fmt.Sprintf("%v comes after epoch %d", f, latest) })
+			single.Check(f.Projection.Epoch > latest, func() string { return fmt.Sprintf("%v does not advance past epoch %d", f, latest) })
 		}
 		latest = f.Projection.Epoch
 	})

@@ -24,7 +24,7 @@ import (
 )
 
 func main() {
-	only := flag.String("only", "", "try those whose names match this regular expression; ^$ writes the page anew and tries none")
+	only := flag.String("only", "", "run only the programs whose names match this regular expression; ^$ only regenerates the page")
 	limit := flag.Duration("limit", 15*time.Minute, "give one up after this time")
 	one := flag.String("one", "", "try the one of this name, and print its result; the command calls itself so")
 	flag.Parse()

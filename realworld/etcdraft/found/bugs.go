@@ -1,9 +1,16 @@
 package main
 
 import (
-	"regexp"
+	"context"
+	"encoding/json"
+	"maps"
+	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/models/replicated"
+	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/trace"
 )
 
 // bug is a published one.
@@ -16,20 +23,47 @@ type bug struct {
 	Scenario  string
 	Property  string // that it breaks
 	First     int    // seed that is tried; 0: 1
-	// Shows tells it from others that break the same property there, by the story of a small plan; nil: there are none.
-	Shows func(story string) bool
+	// Terms separates bugs that violate the same property in the same version: whether the members that campaign
+	// at the end are in oneTerm or in severalTerms. Zero matches both.
+	Terms int
 }
 
-var terms = regexp.MustCompile(`(?:follows \S+|has no leader) in term (\d+)`)
-
-// oneTerm reports whether all are in one term, who do not elect a leader.
-func oneTerm(story string) bool {
-	last, _, _ := strings.Cut(story, "\n")
-	found := terms.FindAllStringSubmatch(last, -1)
-	return !slices.ContainsFunc(found, func(m []string) bool { return m[1] != found[0][1] })
+// isShownBy reports whether a plan that violates the bug's property does so because of this bug.
+func (b *bug) isShownBy(ctx context.Context, p program, plan string) (bool, error) {
+	if b.Terms == 0 {
+		return true, nil
+	}
+	file := string(p) + ".trace"
+	if _, err := p.command(ctx, "run", "--plan", plan, "--trace", file); err != nil {
+		return false, err
+	}
+	t, err := trace.OpenFile(file)
+	if err != nil {
+		return false, err
+	}
+	defer t.Close()
+	var faults struct{ Core []sim.NodeID }
+	if err := json.Unmarshal(t.Header().Plan, &faults); err != nil {
+		return false, err
+	}
+	campaigns := map[sim.NodeID]string{} // for each pre-candidate, the fields of its fact: only the term
+	for step, err := range t.All() {
+		if err != nil {
+			return false, err
+		}
+		switch fact, fields, _ := strings.Cut(step.Text, "{"); {
+		case step.Kind != sim.KindFact || len(faults.Core) > 0 && !slices.Contains(faults.Core, step.Node):
+		case fact == reflect.TypeFor[replicated.BecamePreCandidate]().Name():
+			campaigns[step.Node] = fields
+		case strings.HasPrefix(fact, "Became"): // another role
+			delete(campaigns, step.Node)
+		}
+	}
+	terms := slices.Compact(slices.Sorted(maps.Values(campaigns)))
+	return min(len(terms), severalTerms) == b.Terms, nil
 }
 
-func severalTerms(story string) bool { return !oneTerm(story) }
+const oneTerm, severalTerms = 1, 2
 
 const (
 	reads        = `always "a confirmed read covers what was committed before it"`
@@ -61,7 +95,7 @@ var bugs = []bug{
 		Link:  "https://github.com/etcd-io/etcd/pull/8346",
 		What: "Two candidates reject each other's vote requests. With `PreVote` they start a new round, in which each would " +
 			"grant its vote. But each kept the other's first response, so no leader was ever elected.",
-		In: v311, Fixed: v3535, Scenario: "etcdraft/kv", Property: oneLeader, Shows: oneTerm,
+		In: v311, Fixed: v3535, Scenario: "etcdraft/kv", Property: oneLeader, Terms: oneTerm,
 	},
 	{
 		Name:  "pre-vote-lower-term",
@@ -70,7 +104,7 @@ var bugs = []bug{
 		What: "With `PreVote`, a member that was partitioned has a lower term than the others, and keeps it while they " +
 			"campaign. They dropped its requests and responses because of that term. If its vote was needed for a quorum, no " +
 			"leader was ever elected.",
-		In: v311, Fixed: v3535, Scenario: "etcdraft/kv", Property: oneLeader, Shows: severalTerms,
+		In: v311, Fixed: v3535, Scenario: "etcdraft/kv", Property: oneLeader, Terms: severalTerms,
 	},
 	{
 		Name:  "pre-vote-shorter-log",

@@ -3,6 +3,7 @@ package main
 import (
 	"flag"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -32,6 +33,22 @@ func TestPlansReproduceTheirBugs(t *testing.T) {
 		out, err = fixed.command(t.Context(), "run", "--plan", b.plan())
 		require.NoError(t, err)
 		require.NotContains(t, string(out.text), b.Property, b.plan())
+	}
+}
+
+// Two bugs violate the same property in one version. Each saved plan shows its own bug, and not the other.
+func TestSimilarBugsAreDistinguished(t *testing.T) {
+	t.Chdir("..")
+	p, err := v311.build(t.Context(), t.TempDir())
+	require.NoError(t, err)
+	similar := slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool { return b.Terms == 0 })
+	require.Len(t, similar, 2)
+	for _, b := range similar {
+		for _, other := range similar {
+			shown, err := b.isShownBy(t.Context(), p, other.plan())
+			require.NoError(t, err)
+			require.Equal(t, b.Name == other.Name, shown, "%s by the plan of %s", b.Name, other.Name)
+		}
 	}
 }
 

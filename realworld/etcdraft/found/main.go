@@ -34,7 +34,7 @@ const (
 
 func main() {
 	only := flag.String("only", "", "look for the bugs whose names match this regular expression; none leaves the results as they are")
-	seeds := flag.Int("seeds", 100_000, "give a bug up after so many seeds")
+	seeds := flag.Int("seeds", 100_000, "give up on a bug after this many seeds")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := run(ctx, *only, *seeds)
@@ -162,7 +162,11 @@ func (p program) shrink(ctx context.Context, b *bug, r *result, last int) error 
 		if err != nil {
 			return err
 		}
-		if (r.Story == "" || faults < r.Faults) && (b.Shows == nil || b.Shows(story)) {
+		shown, err := b.isShownBy(ctx, p, file)
+		if err != nil {
+			return err
+		}
+		if shown && (r.Story == "" || faults < r.Faults) {
 			r.Faults, r.Operations, r.Story = faults, operations, story
 			if err := os.WriteFile(b.plan(), data, 0o666); err != nil {
 				return err

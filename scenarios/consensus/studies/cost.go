@@ -23,20 +23,19 @@ import (
 var cost = &measure.Study{
 	Name: "consensus/cost",
 	Doc:  "The cost of an operation in each protocol, and the downtime after a leader crash.",
-	Long: `One client writes to a key-value store on each protocol, one operation after the other. Each message takes a millisecond, and disks
-take no time. Messages are those between members, beyond what an idle group sends. Delays are the messages that an operation waits for,
-one after the other, with the request and the answer.
+	Long: `One client writes sequentially to a key-value store on each protocol. Messages take 1 ms, and disks no time. "messages" counts those
+between members, beyond an idle group's traffic. "delays" counts the sequential message delays per operation, including the request and
+the response.
 
-Then the leader is cut off from the other members, though not from the client, and crashes a tenth of a second later. Lost is how many
-operations were acknowledged and are gone. Down is how long the client is without an answer: the median of all trials, and what one in a
-hundred exceeds.`,
+The leader is then partitioned from the other members, but not from the client, and crashes 100 ms later. "lost" counts acknowledged
+operations that disappear. "down" is the time that the client waits for a response: the median and the 99th percentile of all trials.`,
 	Seeds: 1,
 	New:   newCost,
 }
 
 func newCost(f *pflag.FlagSet) func() (*measure.Design, error) {
-	members := f.IntSlice("members", []int{3, 5, 7, 9}, "`sizes` of the group; several are compared")
-	trials := f.Int("trials", 100, "how many `crashes` are measured for each seed")
+	members := f.IntSlice("members", []int{3, 5, 7, 9}, "group `sizes` to compare")
+	trials := f.Int("trials", 100, "`number` of leader crashes to measure per seed")
 	return func() (*measure.Design, error) {
 		if *trials < 1 || *trials > 10_000 {
 			return nil, fmt.Errorf("--trials: %d is out of range; use 1 to 10000", *trials)

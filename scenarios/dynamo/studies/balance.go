@@ -16,12 +16,12 @@ import (
 var balance = &measure.Study{
 	Name: "dynamo/balance",
 	Doc:  "How evenly a ring spreads keys, by number of virtual nodes, and how many keys move when a node joins.",
-	Long: `Nodes have their virtual nodes at random places of a ring, and own the keys before them (DeCandia et al., "Dynamo: Amazon's Highly
-Available Key-value Store", SOSP 2007, section 6.2). Each seed is another ring. Measured are:
+	Long: `Virtual nodes are placed at random on a ring, and each owns the keys that precede it (DeCandia et al., "Dynamo: Amazon's Highly
+Available Key-value Store", SOSP 2007, section 6.2). Each seed generates a different ring.
 
-  busiest, idlest   what the node with the most keys has, and the one with the fewest, in percent of the mean
-  deviation         the standard deviation of what nodes have, in percent of the mean
-  moves             how much of all data goes to another node when one more joins; by theory that is 1/(nodes+1)`,
+  busiest, idlest   the largest and the smallest load of a node, in percent of the mean
+  deviation         the standard deviation of the load, in percent of the mean
+  moves             the share of data that moves when a node joins; theory predicts 1/(nodes+1)`,
 	Seeds: 50,
 	New:   newBalance,
 }
@@ -30,9 +30,9 @@ Available Key-value Store", SOSP 2007, section 6.2). Each seed is another ring. 
 const mostID = 9999
 
 func newBalance(f *pflag.FlagSet) func() (*measure.Design, error) {
-	nodes := f.IntSlice("nodes", []int{10}, "`sizes` of the ring; several are compared")
-	tokens := f.IntSlice("tokens", []int{1, 4, 16, 64, 256}, "`numbers` of virtual nodes for each node; several are compared")
-	n := f.Int("n", 3, "`owners` of a key")
+	nodes := f.IntSlice("nodes", []int{10}, "ring `sizes` to compare")
+	tokens := f.IntSlice("tokens", []int{1, 4, 16, 64, 256}, "`numbers` of virtual nodes per node to compare")
+	n := f.Int("n", 3, "`number` of replicas per key")
 	partitions := f.Int("partitions", 4096, "`number` of partitions")
 	keys := f.Int("keys", 100_000, "`number` of keys")
 	return func() (*measure.Design, error) {

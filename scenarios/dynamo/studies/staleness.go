@@ -16,15 +16,14 @@ import (
 var staleness = &measure.Study{
 	Name: "dynamo/staleness",
 	Doc:  "The share of stale reads, by N, R, W and the time since the write was acknowledged.",
-	Long: `A client writes to a quorum store of N owners, which waits for W of them. Some time after the answer another client reads, and the
-store waits for R owners. The table has the percentage of reads that find the write, and the time after which 99.9 % do (Bailis et
-al., "Probabilistically Bounded Staleness for Practical Partial Quorums", PVLDB 2012).
+	Long: `A client writes to a quorum store with N replicas, which waits for W of them. Some time after the acknowledgment, another client reads
+from R replicas. The table shows the percentage of reads that return the write, and the delay after which 99.9% do (Bailis et al.,
+"Probabilistically Bounded Staleness for Practical Partial Quorums", PVLDB 2012).
 
-Messages take as long as in the paper's distributions: LinkedIn's, with solid-state disks (LNKD-SSD) and others (LNKD-DISK), Yammer's
-(YMMR), and three data centres with 75 ms between them (WAN). Nothing but the write itself brings it to the owners: there is no repair
-before the read, and nobody stands in for an owner.
+Latencies follow the paper's distributions: LinkedIn with solid-state disks (LNKD-SSD) or hard disks (LNKD-DISK), Yammer (YMMR), and
+three data centers 75 ms apart (WAN). There is no repair before the read, and no sloppy quorum.
 
-The store is that of models/dynamo. Beside it stands the paper's formula, with the same latencies and without a store.`,
+The store is models/dynamo. For comparison, the paper's formula is evaluated with the same latencies.`,
 	Seeds: 1,
 	New:   newStaleness,
 }
@@ -34,13 +33,13 @@ func newStaleness(f *pflag.FlagSet) func() (*measure.Design, error) {
 	for i := range profiles {
 		names = append(names, profiles[i].name)
 	}
-	chosen := f.StringSlice("profile", names, "`latencies` of messages; several are compared")
-	n := f.Int("n", 3, "`owners` of a key")
-	rs := f.IntSlice("r", []int{1}, "how many `owners` a read waits for; several are compared")
-	ws := f.IntSlice("w", []int{1}, "how many `owners` a write waits for; several are compared")
+	chosen := f.StringSlice("profile", names, "latency `profiles` to compare")
+	n := f.Int("n", 3, "`number` of replicas per key")
+	rs := f.IntSlice("r", []int{1}, "read quorum `sizes` to compare")
+	ws := f.IntSlice("w", []int{1}, "write quorum `sizes` to compare")
 	after := f.DurationSlice("after", []time.Duration{0, time.Millisecond, 10 * time.Millisecond, 100 * time.Millisecond},
-		"`times` from the answer to the write until the read")
-	writes := f.Int("writes", 100_000, "how many `writes` are measured for each seed")
+		"`delays` between a write's acknowledgment and the read")
+	writes := f.Int("writes", 100_000, "`number` of writes to measure per seed")
 	return func() (*measure.Design, error) {
 		switch {
 		case *n < 1 || *n > 20:

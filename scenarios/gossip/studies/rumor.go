@@ -26,35 +26,33 @@ const mostSites = 1_000_000
 var gossipEpidemic = &measure.Study{
 	Name: "gossip/epidemic",
 	Doc:  "One rumor among many sites: the share of sites that never hear it, and the traffic.",
-	Long: `One rumor begins at one of many sites, which pass it on in synchronous cycles until all have lost interest (Demers et al.,
-"Epidemic Algorithms for Replicated Database Maintenance", PODC 1987, section 1.4). Measured are
+	Long: `A rumor starts at one site and spreads in synchronous cycles until all sites have lost interest (Demers et al., "Epidemic Algorithms
+for Replicated Database Maintenance", PODC 1987, section 1.4).
 
-  residue  the share of the sites that never hear of it
-  traffic  how often the rumor is sent, per site
-  t_ave    the cycle in which a site hears of it, on average over those that do but for the first one
-  t_last   the cycle in which the last of them does
+  residue  the share of sites that never receive it
+  traffic  the messages per site
+  t_ave    the mean cycle in which a site receives it, excluding the first site and those that never do
+  t_last   the cycle in which the last site receives it
 
-A site loses interest after K contacts in a row that did not need the rumor (--counter), or with probability 1/K after each
-(--coin); --blind counts all contacts alike. Contacts are judged against the start of the cycle. Beside push with feedback
-and counters stands Table 1 of the paper, beside push with --blind --coin Table 2, and beside pull with feedback and
-counters Table 3. For push the t_ave of the paper grows away from ours with K, by up to a quarter, while t_last is the
-same; for pull both are. It is none of the averages that we have tried: over sites, over messages, or with the sites that
-never hear of it counted as the last.
+A site loses interest after K consecutive contacts that already knew the rumor (--counter), or with probability 1/K after each
+(--coin); --blind counts all contacts. A contact's knowledge is taken at the start of the cycle. Results are compared with the paper's
+Table 1 (push, feedback, counter), Table 2 (push, --blind --coin) and Table 3 (pull, feedback, counter). For push, the paper's t_ave
+diverges from ours as K grows, by up to a quarter, although t_last agrees; for pull both agree. Averaging over sites, over messages, or
+with unreached sites counted as last does not explain the difference.
 
-With --loss some messages are lost, and one more row has what that does to direct mail (section 1.2): the site at which the
-rumor begins sends it to all others once.`,
+With --loss, an extra row shows the effect on direct mail (section 1.2), in which the first site sends the rumor once to every other.`,
 	Seeds: 500,
 	New: func(f *pflag.FlagSet) func() (*measure.Design, error) {
 		variant := f.String("variant", "push", "push, pull or pushpull")
-		feedback := f.Bool("feedback", false, "lose interest by what partners know; so it is unless --blind is given")
-		blind := f.Bool("blind", false, "lose interest whatever partners know")
-		counter := f.Bool("counter", false, "lose interest after K contacts; so it is unless --coin is given")
-		coin := f.Bool("coin", false, "lose interest with probability 1/K")
-		k := f.IntSlice("k", []int{1, 2, 3, 4, 5}, "`K`; several are compared")
-		sites := f.Int("sites", 1000, "how many `sites`")
-		limit := f.Int("limit", 0, "how many `contacts` a site takes in a cycle; 0 for all")
-		hunt := f.Int("hunt", 0, "how many other `partners` a site tries when it is refused")
-		lost := f.Float64("loss", 0, "percentage of messages that are lost")
+		feedback := f.Bool("feedback", false, "count only contacts that already know the rumor (the default)")
+		blind := f.Bool("blind", false, "count all contacts, whether or not they know the rumor")
+		counter := f.Bool("counter", false, "stop spreading after K counted contacts (the default)")
+		coin := f.Bool("coin", false, "stop spreading with probability 1/K at each counted contact")
+		k := f.IntSlice("k", []int{1, 2, 3, 4, 5}, "values of `K` to compare")
+		sites := f.Int("sites", 1000, "`number` of sites")
+		limit := f.Int("limit", 0, "maximum `number` of contacts that a site accepts per cycle; 0 for no limit")
+		hunt := f.Int("hunt", 0, "`number` of other partners to try after a refusal")
+		lost := f.Float64("loss", 0, "message loss, in percent")
 		topology := newTopologyFlag(f)
 		return func() (*measure.Design, error) {
 			if err := checkSites(*sites); err != nil {
@@ -143,14 +141,14 @@ var demersTables = map[demersVariant][][]float64{
 var gossipRounds = &measure.Study{
 	Name: "gossip/rounds",
 	Doc:  "The rounds needed for a rumor to reach all sites, by number of sites.",
-	Long: `One rumor that nobody loses interest in, in synchronous rounds, until all sites know it. By push alone it takes
-log2 n + ln n + O(1) rounds (Pittel, "On Spreading a Rumor", 1987); by push and pull log3 n + O(log log n), and few messages
-that tell it (Karp et al., "Randomized Rumor Spreading", FOCS 2000).`,
+	Long: `A rumor spreads in synchronous rounds, without loss of interest, until all sites know it. Push takes log2 n + ln n + O(1) rounds
+(Pittel, "On Spreading a Rumor", 1987). Push-pull takes log3 n + O(log log n) rounds, and few messages carry the rumor (Karp et al.,
+"Randomized Rumor Spreading", FOCS 2000).`,
 	Seeds: 20,
 	New: func(f *pflag.FlagSet) func() (*measure.Design, error) {
-		nodes := f.IntSlice("nodes", []int{10, 100, 1000, 10_000, 100_000}, "how many `nodes`; several are compared")
-		variants := f.StringSlice("variant", []string{"push", "pushpull"}, "push, pull or pushpull; several are compared")
-		free := f.Bool("free", false, "let nodes act at times of their own rather than in rounds")
+		nodes := f.IntSlice("nodes", []int{10, 100, 1000, 10_000, 100_000}, "`numbers` of nodes to compare")
+		variants := f.StringSlice("variant", []string{"push", "pushpull"}, "variants to compare: push, pull, pushpull")
+		free := f.Bool("free", false, "run nodes on independent timers instead of in synchronous rounds")
 		return func() (*measure.Design, error) {
 			d := &measure.Design{
 				Labels:  []string{"variant", "nodes"},
@@ -183,14 +181,14 @@ that tell it (Karp et al., "Randomized Rumor Spreading", FOCS 2000).`,
 var gossipSpatial = &measure.Study{
 	Name: "gossip/spatial",
 	Doc:  "How much a preference for nearby partners reduces traffic on central links.",
-	Long: `Sites on a line, each of which contacts one other in each cycle, push and pull, until all know a rumor. A partner at distance
-d has a weight of d^-a. Measured is how many of a cycle's contacts cross the link in the middle of the line, and the
-average link, and how long it takes (Demers et al. 1987, section 3). With a uniform choice the middle link has half of all
-contacts; with a = 2 it has of the order of log n, and the time is still polylogarithmic.`,
+	Long: `Sites lie on a line, and each makes one push-pull contact per cycle until all know a rumor. A partner at distance d has weight d^-a.
+The study measures the contacts per cycle that cross the central link and the average link, and the time to completion (Demers et al.
+1987, section 3). With a uniform choice, half of all contacts cross the central link; with a = 2 only O(log n) do, and the time is
+still polylogarithmic.`,
 	Seeds: 20,
 	New: func(f *pflag.FlagSet) func() (*measure.Design, error) {
-		sites := f.IntSlice("sites", []int{100, 300, 1000, 3000}, "how many `sites`; several are compared")
-		exponents := f.IntSlice("exponent", []int{0, 1, 2, 3}, "`a`; several are compared, 0 is uniform")
+		sites := f.IntSlice("sites", []int{100, 300, 1000, 3000}, "`numbers` of sites to compare")
+		exponents := f.IntSlice("exponent", []int{0, 1, 2, 3}, "distance `exponents` to compare; 0 is uniform")
 		return func() (*measure.Design, error) {
 			d := &measure.Design{
 				Labels:  []string{"exponent", "sites"},

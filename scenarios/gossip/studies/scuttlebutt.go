@@ -20,18 +20,17 @@ var gossipScuttlebutt = &measure.Study{
 	Name:  "gossip/scuttlebutt",
 	Doc:   "Staleness under overload: Scuttlebutt's orderings against precise reconciliation, with and without flow control.",
 	Seeds: 50,
-	Long: `Sites own maps that all are to know, and gossip once a second in messages that hold a few deltas (van Renesse,
-Dumitriu, Gough and Thomas, "Efficient Reconciliation and Flow Control for Anti-Entropy Protocols", LADIS 2008, sections
-3 and 4). Each updates a random key of its own at a steady rate. For a while it does so faster than messages can carry,
-and then as before. The paper has 128 sites, 64 keys, messages of 100 deltas, and twice the rate from 25 s to 75 s.
+	Long: `Each site owns a map that is replicated to all others, and gossips once a second in messages of limited size (van Renesse, Dumitriu,
+Gough and Thomas, "Efficient Reconciliation and Flow Control for Anti-Entropy Protocols", LADIS 2008, sections 3 and 4). It updates
+a random key of its own at a steady rate, except for a period of overload in which updates exceed the capacity of the messages. The
+paper uses 128 sites, 64 keys, 100 deltas per message, and twice the rate from 25 s to 75 s.
 
-What a site has of another's key is stale from the first update that it does not know. "worst" is the staleness of the
-stalest pair of a site and a key, "mean" that over all pairs, both as means over the second half of the overload;
-"backlog" is the number of stale pairs per site at the end of it; "recovery" the time after it until no pair is staler
-than before it. The curves are the worst staleness over time.
+A site's copy of a key is stale from the first update that it has missed. "worst" is the maximum staleness over all copies and "mean"
+the average, both averaged over the second half of the overload. "backlog" is the number of stale copies per site when the overload
+ends, and "recovery" the time until no copy is staler than before it. The curves show the worst staleness over time.
 
-With flow control a site makes no more updates than its rate allows, which falls when messages overflow. "updates" is
-what it makes per second of the overload; what waits is replaced by later updates of its key, and counts as no backlog.`,
+Flow control limits a site's update rate, and lowers it when messages overflow. "updates" is the rate achieved during the overload.
+A deferred update is replaced by later updates of its key, and does not count as backlog.`,
 	New: newScuttlebuttStudy,
 }
 
@@ -51,9 +50,9 @@ const (
 
 func newScuttlebuttStudy(f *pflag.FlagSet) func() (*measure.Design, error) {
 	var p scuttlebuttStudy
-	f.IntVar(&p.sites, "sites", 16, "how many sites gossip")
-	f.IntVar(&p.keys, "keys", 32, "keys of each site's map")
-	f.IntVar(&p.limit, "limit", 16, "deltas that a message holds")
+	f.IntVar(&p.sites, "sites", 16, "number of sites")
+	f.IntVar(&p.keys, "keys", 32, "number of keys per site")
+	f.IntVar(&p.limit, "limit", 16, "maximum number of deltas per message")
 	f.Float64Var(&p.rate, "rate", 1, "updates of each site per second")
 	f.Float64Var(&p.overload, "overload", 3, "times as many during the overload")
 	return func() (*measure.Design, error) {

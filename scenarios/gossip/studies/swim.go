@@ -22,22 +22,23 @@ import (
 var gossipSwim = &measure.Study{
 	Name: "gossip/swim",
 	Doc:  "SWIM's detection time, false positives and traffic, with and without Lifeguard and phi accrual.",
-	Long: `A group of members who know each other runs for a minute while some of them are paused for stretches, and packets are
-lost; then one that was not paused crashes. Measured are:
+	Long: `A group with known membership runs for a minute, with repeated pauses of some members and packet loss. Then a member that was never
+paused crashes.
 
-  doubt           how long a direct ping waited for the one that has crashed
-  first, all      the time from the crash until the first member takes it for dead, and until all do that were not paused
-  false           how often, in that minute, a member took another for dead that was neither paused nor crashed
-  among healthy   the same, by members that were not paused themselves
-  given up        direct pings that were not answered in time, per member and minute
-  messages        sent per member and second
+  doubt           how long a direct ping waited for the crashed member
+  first, all      the time from the crash until the first member, and all unpaused members, declare it dead
+  false           how often in that minute a member was declared dead that was neither paused nor crashed
+  among healthy   the same, counting only declarations by unpaused members
+  given up        direct pings that timed out, per member and minute
+  messages        messages sent per member and second
 
-Pauses are those that the Lifeguard paper is about (Dadgar, Phillips, Currey, Lifeguard: Local Health Awareness for More
-Accurate Failure Detection, 2018), slow processing of messages: sending and receiving stand still for a stretch while timers
-run, so the member takes others for dead; what was held up goes through when the stretch is over. With --stop the whole
-member stands still in place of that, and does no harm: it handles acks and timeouts in the order in which they came. The detectors are swim (Das, Gupta, Motivala, 2002), lifeguard,
-and each with the timeout of direct pings by phi-accrual (Hayashibara et al., 2004) in place of a fixed one: swim-phi and
-lifeguard-phi. --over says which parameter is varied; the others are as their flags say.`,
+Pauses model slow message processing, as in the Lifeguard paper (Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More
+Accurate Failure Detection", 2018): sending and receiving are delayed until the pause ends while timers keep running, so the member
+declares others dead. With --stop the whole member is suspended instead, which is harmless, because it then handles acks and timeouts
+in their original order.
+
+The detectors are swim (Das, Gupta, Motivala, 2002), lifeguard, and swim-phi and lifeguard-phi, which replace the fixed ping timeout
+with phi accrual (Hayashibara et al., 2004). --over selects the parameter to vary; flags set the others.`,
 	Seeds: 20,
 	New:   newSwimStudy,
 }
@@ -67,17 +68,17 @@ const (
 var swimDetectors = []string{"swim", "lifeguard", "swim-phi", "lifeguard-phi"}
 
 func newSwimStudy(f *pflag.FlagSet) func() (*measure.Design, error) {
-	over := f.String("over", "paused", "vary this: paused, loss, latency or members")
-	members := f.Int("members", 64, "members of the group")
-	loss := f.Float64("loss", 0, "percentage of packets that are lost")
+	over := f.String("over", "paused", "parameter to vary: paused, loss, latency or members")
+	members := f.Int("members", 64, "group size")
+	loss := f.Float64("loss", 0, "packet loss, in percent")
 	latency := f.Duration("latency", 5*time.Millisecond, "mean latency of a link, exponentially distributed")
-	paused := f.Int("paused", 0, "members that are paused for stretches")
-	stretch := f.Duration("stretch", 20*time.Second, "length of a pause")
-	between := f.Duration("between", 2*time.Second, "time between two pauses of a member")
-	stop := f.Bool("stop", false, "pauses stop a member's timers as well")
-	timeout := f.Duration("timeout", 500*time.Millisecond, "timeout of direct pings, of a period of a second")
-	phi := f.Float64("phi", 3, "threshold of phi, in its place")
-	detectors := f.StringSlice("detectors", []string{"swim", "lifeguard"}, "compare these: "+strings.Join(swimDetectors, ", "))
+	paused := f.Int("paused", 0, "number of members that pause repeatedly")
+	stretch := f.Duration("stretch", 20*time.Second, "duration of each pause")
+	between := f.Duration("between", 2*time.Second, "interval between a member's pauses")
+	stop := f.Bool("stop", false, "also suspend a paused member's timers")
+	timeout := f.Duration("timeout", 500*time.Millisecond, "timeout of a direct ping; the protocol period is 1s")
+	phi := f.Float64("phi", 3, "suspicion threshold of the phi accrual detector, which replaces --timeout")
+	detectors := f.StringSlice("detectors", []string{"swim", "lifeguard"}, "detectors to compare: "+strings.Join(swimDetectors, ", "))
 	return func() (*measure.Design, error) {
 		base := swimTrial{members: *members, loss: sim.PPM(math.Round(*loss * 10_000)), latency: *latency, paused: *paused,
 			stretch: *stretch, between: *between, stop: *stop, timeout: *timeout, phi: int64(math.Round(*phi * 1000))}

@@ -17,16 +17,15 @@ import (
 var olepIsolation = &measure.Study{
 	Name: "olep/isolation",
 	Doc:  "How a dead or slow partition affects payments between the other partitions.",
-	Long: `Payments as in olep/scaling, below saturation: clients think between an answer and their next payment. After 0.5 s the last
-partition is left alone, or its broker dies for good, or it becomes slow: its broker takes --slow for each message, its
-executor and forwarder --slow for each record. Measured are payments of payers in the other partitions that are asked for
-in the --window after that,
+	Long: `The payment system of olep/scaling runs below saturation, with think time between a client's payments. After 0.5 s the last partition
+stays healthy, loses its broker permanently, or becomes slow: its broker takes --slow per message, and its executor and forwarder
+--slow per record. The study measures payments that payers in the other partitions request during the following --window:
 
-  answered, p99  time from asking to the answer at the client, whoever is paid: median and 99th percentile
-  posted, p99    time from asking to counting in the payee's balance, where the payee is in another partition than the last one too
+  answered, p99  the time until the client's response, for any payee: median and 99th percentile
+  posted, p99    the time until the payee's balance changes, for payees outside the last partition
 
-and beside each in how many percent it differs from that of the same seed with nothing wrong. A payment that has not come
-there by the end, 0.3 s later, counts as one that comes then; such are in the last column.`,
+Each figure is followed by its change, in percent, from the same seed without the fault. The run ends 0.3 s after the window. Payments
+still incomplete then are treated as completing at that time, and counted in the last column.`,
 	Seeds: 10,
 	New:   newIsolation,
 }
@@ -55,15 +54,15 @@ type isolationTrial struct {
 }
 
 func newIsolation(f *pflag.FlagSet) func() (*measure.Design, error) {
-	variants := f.StringSlice("variant", isolationVariants, "compare these: "+strings.Join(isolationVariants, ", "))
-	partitions := f.Int("partitions", 16, "how many `partitions`")
-	clients := f.Int("clients", 8, "clients of each partition")
-	think := f.Duration("think", 10*time.Millisecond, "the mean time that a client thinks")
-	cost := f.Duration("cost", 20*time.Microsecond, "what a record costs an executor or forwarder")
-	slow := f.Duration("slow", 5*time.Millisecond, "what a message or a record costs in the slow partition")
-	window := f.Duration("window", time.Second, "the time in which payments count")
-	inTurn := f.Bool("in-turn", false, "have forwarders write to one partition after the other, not side by side")
-	draw := f.String("draw", "posted", "with --plot, draw answered or posted, over time")
+	variants := f.StringSlice("variant", isolationVariants, "variants to compare: "+strings.Join(isolationVariants, ", "))
+	partitions := f.Int("partitions", 16, "`number` of partitions")
+	clients := f.Int("clients", 8, "number of clients per partition")
+	think := f.Duration("think", 10*time.Millisecond, "mean think time of a client")
+	cost := f.Duration("cost", 20*time.Microsecond, "processing time per record in an executor or forwarder")
+	slow := f.Duration("slow", 5*time.Millisecond, "processing time per message or record in the slow partition")
+	window := f.Duration("window", time.Second, "duration of the measurement")
+	inTurn := f.Bool("in-turn", false, "forward to partitions sequentially instead of in parallel")
+	draw := f.String("draw", "posted", "latency for --plot to draw: answered or posted")
 	return func() (*measure.Design, error) {
 		switch {
 		case *partitions < 2 || *partitions > 256:

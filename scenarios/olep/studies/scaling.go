@@ -19,27 +19,26 @@ import (
 var olepScaling = &measure.Study{
 	Name: "olep/scaling",
 	Doc:  "How payments through event logs scale with partitions: with a fee account each, one shared fee account, or hot accounts.",
-	Long: `Payments through event logs (Kleppmann, Beresford, Svingen, "Online Event Processing", ACM Queue 17(1), 2019, Figure 3) in a closed
-loop at saturation. Each partition has a broker, an executor and a forwarder, nodes of their own, and --clients clients, each
-with one payment under way, to any other account. A payment is over, and its client makes the next, when it counts in the
-balances of payer, payee and fee account; with --until decided when the client has the answer. What costs is --cost for each
-record that an executor or a forwarder reads; brokers answer at once, but for their disks. After two payments of each client, on
-average, the next three are measured, and more where there are few partitions; but either for a quarter of a second at most:
+	Long: `Payments flow through event logs (Kleppmann, Beresford, Svingen, "Online Event Processing", ACM Queue 17(1), 2019, Figure 3) in a closed
+loop at saturation. Each partition has a broker, an executor and a forwarder on separate nodes, and --clients clients, each with one
+outstanding payment to any other account. A client starts its next payment once the balances of payer, payee and fee account reflect
+the last one, or with --until decided once it has the response. Executors and forwarders spend --cost on each record; brokers wait only
+for their disks. The warm-up lasts two payments per client on average, and the measurement the next three, or more with few partitions.
+Each phase lasts at most 0.25 s.
 
-  decided        payments that clients have the answer of, per virtual second, of all partitions
-  efficiency     the same, as a share of as many times what one partition does
-  complete       payments that count in all balances, per virtual second
-  busiest        the share of its time that the busiest executor spends on records; reads, commits and appends take the rest
-  answered, p99  time from asking to the answer at the client, median and 99th percentile
-  posted, p99    time from asking to counting in the payee's balance
+  decided        responses to clients per virtual second, over all partitions
+  efficiency     the same, as a share of linear scaling from one partition
+  complete       payments reflected in all balances, per virtual second
+  busiest        the share of the busiest executor's time spent on records; reads, commits and appends take the rest
+  answered, p99  the time until the client's response: median and 99th percentile
+  posted, p99    the time until the payee's balance changes
 
-The variants are
+The variants are:
 
-  sharded    the fees of a partition's payers go to an account of their own, in the same partition
-  unsharded  all fees go to one account, in the first partition
-  hot        as sharded, but of --hot percent of the partitions, at least one, all accounts are hot: each is paid --heat times as
-             often as another. Below it the hot partitions and the others apart: decided and answered are about their payers,
-             posted about what they are paid`,
+  sharded    each partition has its own fee account
+  unsharded  all fees go to one account in the first partition
+  hot        like sharded, but accounts in --hot percent of the partitions (at least one) are paid --heat times as often. Extra rows
+             separate the hot partitions from the others: decided and answered by payer, posted by payee`,
 	Seeds: 3,
 	New:   newScaling,
 }
@@ -61,15 +60,15 @@ var scalingColumns = []measure.Column{
 var scalingVariants = []string{"sharded", "unsharded", "hot"}
 
 func newScaling(f *pflag.FlagSet) func() (*measure.Design, error) {
-	variants := f.StringSlice("variant", scalingVariants, "compare these: "+strings.Join(scalingVariants, ", "))
-	partitions := f.IntSlice("partitions", []int{1, 2, 4, 8, 16, 32, 64, 128, 256}, "how many `partitions`; several are compared")
-	clients := f.Int("clients", 64, "clients of each partition")
-	cost := f.Duration("cost", 20*time.Microsecond, "what a record costs an executor or forwarder")
-	until := f.String("until", "complete", "a payment is over when it is complete or decided")
+	variants := f.StringSlice("variant", scalingVariants, "variants to compare: "+strings.Join(scalingVariants, ", "))
+	partitions := f.IntSlice("partitions", []int{1, 2, 4, 8, 16, 32, 64, 128, 256}, "`numbers` of partitions to compare")
+	clients := f.Int("clients", 64, "number of clients per partition")
+	cost := f.Duration("cost", 20*time.Microsecond, "processing time per record in an executor or forwarder")
+	until := f.String("until", "complete", "the state that a client waits for: complete or decided")
 	hot := f.Int("hot", 10, "percentage of partitions whose accounts are hot")
-	heat := f.Int("heat", 9, "how many `times` as often a hot account is paid")
-	inTurn := f.Bool("in-turn", false, "have forwarders write to one partition after the other, not side by side")
-	draw := f.String("draw", "decided", "with --plot, draw decided or efficiency")
+	heat := f.Int("heat", 9, "`factor` by which hot accounts receive more payments")
+	inTurn := f.Bool("in-turn", false, "forward to partitions sequentially instead of in parallel")
+	draw := f.String("draw", "decided", "metric for --plot to draw: decided or efficiency")
 	return func() (*measure.Design, error) {
 		switch {
 		case *clients < 2 || *clients > 1000:

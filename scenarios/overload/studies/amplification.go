@@ -15,16 +15,16 @@ import (
 var amplification = &measure.Study{
 	Name: "overload/amplification",
 	Doc:  "How many requests reach a failing service at the end of a call chain, per user request.",
-	Long: `Each service of a chain asks the next one, and the last one turns all away. Where everybody tries three times, attempts multiply with each
-service (Beyer et al., "Site Reliability Engineering", 2016, chapter 22). They do not if only users try again, or if answers have to pay for
-retries.`,
+	Long: `Each service in a chain calls the next, and the last rejects every request. If every layer makes three attempts, the load triples with
+each layer (Beyer et al., "Site Reliability Engineering", 2016, chapter 22). It does not if only users retry, or if retries draw on a
+budget that successful requests refill.`,
 	Seeds: 1,
 	New:   newAmplification,
 }
 
 func newAmplification(f *pflag.FlagSet) func() (*measure.Design, error) {
-	depths := f.IntSlice("depth", []int{1, 2, 3, 4, 5}, "`lengths` of the chain; several are compared")
-	attempts := f.Int("attempts", 3, "how often a caller `tries`")
+	depths := f.IntSlice("depth", []int{1, 2, 3, 4, 5}, "call chain `lengths` to compare")
+	attempts := f.Int("attempts", 3, "`number` of attempts per call")
 	return func() (*measure.Design, error) {
 		if *attempts < 1 || *attempts > 10 {
 			return nil, fmt.Errorf("--attempts: %d is out of range; use 1 to 10", *attempts)

@@ -55,7 +55,7 @@ func defenceFlag(f *pflag.FlagSet, usual ...string) func() ([]defence, error) {
 		names = append(names, d.name)
 	}
 	known := strings.Join(names, ", ")
-	chosen := f.StringSlice("defence", usual, "`defences` that are compared: "+known+"; budget+limit has two of them")
+	chosen := f.StringSlice("defence", usual, "`defenses` to compare: "+known+"; combine them with +, as in budget+limit")
 	return func() (list []defence, err error) {
 		for _, name := range *chosen {
 			joined := defence{name: name}

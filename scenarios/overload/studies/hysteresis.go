@@ -14,12 +14,12 @@ import (
 var hysteresis = &measure.Study{
 	Name: "overload/hysteresis",
 	Doc:  "Goodput before, during and after a surge, by offered load: the same load can give different results.",
-	Long: `A service can do 500 requests a second. Its users wait for 400 ms, and ask up to four times. In a surge of 5 seconds they ask for twice as
-much as usual. Goodput is how many requests are answered while their user waits, in percent of what the service can do. It is measured for
-10 seconds before the surge, during it, and for 10 seconds that begin 20 seconds after it.
+	Long: `A service has a capacity of 500 requests per second. Its users time out after 400 ms, and make up to four attempts. A surge doubles the
+load for 5 seconds. Goodput counts the requests answered before their timeout, in percent of capacity. It is measured for 10 seconds
+before the surge, during it, and for 10 seconds starting 20 seconds after it. "attempts" is the number per request.
 
-Where a service achieves less after the surge than before it, with the same load, it would stay down for ever: that is a metastable failure
-(Bronson et al., "Metastable Failures in Distributed Systems", HotOS 2021). Attempts are those for each request.`,
+If goodput is lower after the surge than before it, at the same load, the service would never recover: a metastable failure (Bronson
+et al., "Metastable Failures in Distributed Systems", HotOS 2021).`,
 	Seeds: 5,
 	New:   newHysteresis,
 }
@@ -28,7 +28,7 @@ var phases = []string{"before", "during", "after"}
 
 func newHysteresis(f *pflag.FlagSet) func() (*measure.Design, error) {
 	chosen := defenceFlag(f, "none", "budget")
-	loads := f.IntSlice("loads", []int{20, 40, 60, 80, 100}, "`percentages` of what the service can do that it is asked for")
+	loads := f.IntSlice("loads", []int{20, 40, 60, 80, 100}, "offered loads to compare, in `percent` of capacity")
 	return func() (*measure.Design, error) {
 		d := &measure.Design{
 			Labels: []string{"defence", "load, %", "surge"},

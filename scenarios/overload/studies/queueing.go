@@ -14,12 +14,12 @@ import (
 var queueing = &measure.Study{
 	Name: "overload/queueing",
 	Doc:  "Measured queueing delay, compared with queueing theory.",
-	Long: `Requests come at random, and wait for a worker. Work takes a random time, as well (M/M/1, and M/M/c with more workers), or always the same
-(M/D/1). The mean wait is in multiples of the time that work takes. Beside it stand the formulas: Erlang's C for M/M/c, and that of
-Pollaczek and Khinchine for M/D/1 (Kleinrock, "Queueing Systems", volume 1, 1975).
+	Long: `Requests arrive at random and queue for a worker. Service times are exponential (M/M/1, or M/M/c with several workers) or constant
+(M/D/1). The mean wait is given in multiples of the service time, and compared with Erlang's C formula for M/M/c and the
+Pollaczek-Khinchine formula for M/D/1 (Kleinrock, "Queueing Systems", volume 1, 1975).
 
-The fuller a queue, the longer it remembers: at 95 % it takes a hundred times as many requests as at 50 % for a mean that is as good. Where
-few have to wait, it takes more, too. So that is how many there are: 140 million for the default.`,
+Waits are more strongly correlated at high load, so an equally precise mean needs a hundred times as many requests at 95% as at 50%.
+It also needs more if few requests queue. The study scales --requests accordingly, to 140 million in all by default.`,
 	Seeds: 8,
 	New:   newQueueing,
 }
@@ -27,9 +27,9 @@ few have to wait, it takes more, too. So that is how many there are: 140 million
 const work = time.Millisecond
 
 func newQueueing(f *pflag.FlagSet) func() (*measure.Design, error) {
-	loads := f.IntSlice("loads", []int{50, 80, 95}, "`percentages` of what workers can do that they are asked for")
+	loads := f.IntSlice("loads", []int{50, 80, 95}, "offered loads to compare, in `percent` of capacity")
 	workers := f.Int("servers", 8, "`number` of workers for M/M/c")
-	requests := f.Int("requests", 50_000, "`number` of requests for each seed, if the load is 50 % and all have to wait")
+	requests := f.Int("requests", 50_000, "`number` of requests per seed at 50% load, if all of them queue")
 	return func() (*measure.Design, error) {
 		switch {
 		case *workers < 2 || *workers > 1000:

@@ -15,16 +15,16 @@ import (
 var recovery = &measure.Study{
 	Name: "overload/recovery",
 	Doc:  "The capacity that a service needs to recover from a surge unaided, for each defense.",
-	Long: `The service and its users are those of overload/hysteresis, with a surge of 5 seconds to ten times the load. Capacity is what the service can
-do, in percent of its usual load. Back is how many runs have a second, within a minute after the surge, in which nine of ten requests are
-answered; after is when that second ends.`,
+	Long: `The service and users of overload/hysteresis face a 5-second surge to ten times the load. "capacity" is in percent of the normal load.
+A run has recovered if 90% of requests succeed in some second within a minute of the surge. "back" counts such runs, and "after" is the
+time until that second ends.`,
 	Seeds: 20,
 	New:   newRecovery,
 }
 
 func newRecovery(f *pflag.FlagSet) func() (*measure.Design, error) {
 	chosen := defenceFlag(f, "none", "backoff", "budget", "breaker", "deadlines", "newest-first", "delay", "limit", "aimd", "gradient", "bucket")
-	capacities := f.IntSlice("capacity", []int{110, 150, 200, 400, 800}, "what the service can do, in `percent` of its usual load; several are compared")
+	capacities := f.IntSlice("capacity", []int{110, 150, 200, 400, 800}, "capacities to compare, in `percent` of the normal load")
 	return func() (*measure.Design, error) {
 		d := &measure.Design{
 			Labels:  []string{"defence", "capacity, %"},

@@ -23,21 +23,20 @@ import (
 var raftElection = &measure.Study{
 	Name: "raft/election",
 	Doc:  "How long a group is leaderless after a crash, by the range of election timeouts.",
-	Long: `The leader of a group crashes, and the others elect a new one (Ongaro and Ousterhout, "In Search of an Understandable
-Consensus Algorithm", extended version, 2014, section 9.3 and Figure 16). A trial measures the time from the crash until all
-others follow the new leader. The table has the median, the mean and the worst of a seed's trials. A range of a single timeout
-has a tenth of the trials, as in the paper.
+	Long: `The leader of a group crashes, and the followers elect a new one (Ongaro and Ousterhout, "In Search of an Understandable Consensus
+Algorithm", extended version, 2014, section 9.3 and Figure 16). A trial measures the time from the crash until all followers recognize
+the new leader. The table shows the median, mean and maximum of a seed's trials. As in the paper, a range with only one value gets a
+tenth of the trials.
 
-The study makes elections hard, as the paper does. The last heartbeat reaches all others at once, so that their timeouts begin
-together, and the leader crashes within half of the shortest timeout after it. All logs differ in length, so that half of the
-others cannot win.
+Like the paper, the study makes elections hard. The last heartbeat reaches all followers at once, which synchronizes their timers, and
+the leader crashes within half the minimum timeout after it. Logs differ in length, so half of the followers cannot win.
 
-Published are the four figures of the paper's text. The others are read from its curves, of which Ongaro's dissertation
-("Consensus: Bridging Theory and Practice", 2014, section 9.4) has a vector drawing.
+Four published figures come from the paper's text. The others are read from the vector drawing of its curves in Ongaro's dissertation
+("Consensus: Bridging Theory and Practice", 2014, section 9.4).
 
-The paper measures LogCabin, whose elections write to the disk five times in a row. It says that a broadcast takes roughly 15 ms,
-so here one write takes 3 ms. As in LogCabin, timeouts are whole milliseconds. Timers fire up to 0.2 ms late: without that, members
-with equal timeouts would disturb each other for ever. A trial ends after ten minutes at the latest.`,
+The paper measures LogCabin, whose elections make five sequential disk writes, and reports a broadcast time of about 15 ms, so a write
+takes 3 ms here. As in LogCabin, timeouts are whole milliseconds. Timers fire up to 0.2 ms late; otherwise members with equal timeouts
+would split the vote forever. A trial ends after at most ten minutes.`,
 	Seeds: 10,
 	New:   newElection,
 }
@@ -67,11 +66,11 @@ var electionPublished = map[string][]float64{
 func newElection(f *pflag.FlagSet) func() (*measure.Design, error) {
 	timeouts := f.StringSlice("timeouts",
 		[]string{"150-150", "150-151", "150-155", "150-175", "150-200", "150-300", "12-24", "25-50", "50-100", "100-200"},
-		"`ranges` of election timeouts in milliseconds; several are compared")
-	trials := f.Int("trials", 1000, "how many `crashes` are measured for each seed and range")
-	servers := f.Int("servers", 5, "how many `servers` the group has, the leader included")
+		"election timeout `ranges` to compare, in milliseconds")
+	trials := f.Int("trials", 1000, "`number` of leader crashes to measure per seed and range")
+	servers := f.Int("servers", 5, "`number` of servers, including the leader")
 	latency := f.Duration("latency", 200*time.Microsecond, "mean latency of a link")
-	sync := f.Duration("sync", 3*time.Millisecond, "mean time that a write to a disk takes")
+	sync := f.Duration("sync", 3*time.Millisecond, "mean latency of a disk write")
 	return func() (*measure.Design, error) {
 		switch {
 		case *trials < 1 || *trials > 100_000:
