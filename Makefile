@@ -145,7 +145,7 @@ fuzz:
 		done; \
 	done
 
-# The benchmarks, beside their targets. ONLY=TOPIC selects some.
+# The benchmarks, beside their baselines. ONLY=TOPIC selects some.
 bench:
 	$(GO) run ./tools/bench $(ONLY)
 

@@ -1,12 +1,12 @@
-// Command bench measures what the project promises about speed, as ratios and rates of one run on one machine, and prints
-// a table of them beside their limits. It is not a gate: it ends with 0 whatever it finds, unless -strict is given. Arguments
-// name the topics to measure; without any, it measures all.
+// Command bench runs the benchmarks, and prints each figure beside its baseline. Arguments name the topics to measure; without
+// any, it measures all.
 //
 // Everything is measured several times in turn, so that a slow minute of the machine meets all sides of a ratio alike.
 // Each ratio is taken within one turn; what counts is the median.
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -15,9 +15,10 @@ import (
 	"os/signal"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 )
 
 func main() {
@@ -26,7 +27,6 @@ func main() {
 	flag.DurationVar(&b.each, "benchtime", 400*time.Millisecond, "`time` per benchmark and turn")
 	flag.IntVar(&b.seeds, "seeds", 1000, "`seeds` per worker of the sweeps")
 	flag.IntVar(&b.long, "long", 100_000, "`seeds` of the sweep whose memory is measured, once")
-	strict := flag.Bool("strict", false, "exit with 1 if a target is missed")
 	flag.Parse()
 	chosen, err := choose(flag.Args())
 	if err != nil {
@@ -45,9 +45,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(2)
 	}
-	if kept := report(chosen.promises, samples); !kept && *strict {
-		os.Exit(1)
-	}
+	printFigures(chosen.figures, samples)
 }
 
 // choose returns the topics of these names as one; all, if there is no name.
@@ -56,61 +54,55 @@ func choose(names []string) (chosen topic, err error) {
 	for _, t := range topics {
 		all = append(all, t.name)
 		if len(names) == 0 || slices.Contains(names, t.name) {
-			chosen.probes, chosen.promises = append(chosen.probes, t.probes...), append(chosen.promises, t.promises...)
+			chosen.probes, chosen.figures = append(chosen.probes, t.probes...), append(chosen.figures, t.figures...)
 		}
 	}
 	for _, name := range names {
 		if !slices.Contains(all, name) {
-			return topic{}, fmt.Errorf("there is no topic %q; there are %s", name, strings.Join(all, ", "))
+			return topic{}, fmt.Errorf("unknown topic %q; choose from %s", name, strings.Join(all, ", "))
 		}
 	}
 	return chosen, nil
 }
 
-// report prints the table. It is false if a promise is not kept.
-func report(promises []promise, samples []sample) bool {
-	fmt.Printf("%s %s/%s, medians of %d turns\n", runtime.Version(), runtime.GOOS, runtime.GOARCH, len(samples))
-	fmt.Printf("%-36s %9s  %-19s  %-14s %s\n", "", "median", "from … to", "", "limit")
-	good := true
-	for _, p := range promises {
-		values := make([]float64, len(samples))
-		for i, s := range samples {
-			values[i] = p.of(s)
-		}
-		slices.Sort(values)
-		median := values[len(values)/2]
-		if p.missing() {
-			fmt.Printf("%-36s SKIPPED: it needs %s\n", p.what, p.needs)
+// printFigures prints the median and the range of each figure, and its ratio to the baseline.
+func printFigures(figures []figure, samples []sample) {
+	table := cmdline.Table{Right: 1}
+	table.Add("", "median", "", "range", "baseline")
+	for _, f := range figures {
+		if f.skipped() {
+			table.Add(f.name, "-", "", "", "skipped: needs "+f.needs)
 			continue
 		}
-		kept, sign := median <= p.limit, "≤"
-		if p.floor {
-			kept, sign = median >= p.limit, "≥"
+		low, median, high := summarize(samples, func(s sample) float64 { return s[f.metric] })
+		row := []string{f.name, f.unit.format(median), f.unit.name, f.unit.format(low) + " to " + f.unit.format(high)}
+		if b := f.baseline; b.metric != "" {
+			_, base, _ := summarize(samples, func(s sample) float64 { return s[b.metric] })
+			_, ratio, _ := summarize(samples, func(s sample) float64 { return s[f.metric] / s[b.metric] })
+			row = append(row, fmt.Sprintf("%.2f × %s (%s %s)", ratio, b.name, f.unit.format(base), f.unit.name))
 		}
-		verdict := "ok"
-		if !kept {
-			verdict, good = "OVER", false
-		}
-		if !kept && p.floor {
-			verdict = "UNDER"
-		}
-		fmt.Printf("%-36s %9s  %-19s  %-14s %s %-5s %s\n", p.what, number(median),
-			number(values[0])+" … "+number(values[len(values)-1]), p.unit, sign, number(p.limit), verdict)
+		table.Add(row...)
 	}
-	return good
+	fmt.Printf("%s %s/%s, medians of %d turns\n%s", runtime.Version(), runtime.GOOS, runtime.GOARCH, len(samples), table.String())
 }
 
-func number(v float64) string {
-	if v >= 100 {
-		return strconv.FormatFloat(v, 'f', 0, 64)
+func summarize(samples []sample, value func(sample) float64) (low, median, high float64) {
+	var values []float64
+	for _, s := range samples {
+		values = append(values, value(s))
 	}
-	return strconv.FormatFloat(v, 'f', 2, 64)
+	slices.Sort(values)
+	return values[0], values[len(values)/2], values[len(values)-1]
 }
 
-func (p *promise) missing() bool {
-	if p.needs == "" {
-		return false
+func (u unit) format(v float64) string {
+	if v /= cmp.Or(u.size, 1); v >= 100 {
+		return fmt.Sprintf("%.0f", v)
 	}
-	_, err := exec.LookPath(p.needs)
-	return err != nil
+	return fmt.Sprintf("%.2f", v)
+}
+
+func (f *figure) skipped() bool {
+	_, err := exec.LookPath(f.needs)
+	return f.needs != "" && err != nil
 }

@@ -1,10 +1,9 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -50,9 +49,9 @@ func (b *bench) measure(ctx context.Context, t topic, turns int) (samples []samp
 		}
 		samples = append(samples, s)
 	}
-	for _, p := range t.promises {
-		if v := p.of(samples[0]); !(v > 0) && !p.missing() {
-			return nil, fmt.Errorf("nothing measures %q", p.what)
+	for _, f := range t.figures {
+		if s := samples[0]; !f.skipped() && (s[f.metric] == 0 || f.baseline.metric != "" && s[f.baseline.metric] == 0) {
+			return nil, fmt.Errorf("no benchmark measures %q", f.name)
 		}
 	}
 	return samples, nil
@@ -73,8 +72,8 @@ func benchmarks(pkg, pattern, cores string) probe {
 
 // read takes the results out of a benchmark's output.
 func (s sample) read(out []byte) {
-	for lines := bufio.NewScanner(bytes.NewReader(out)); lines.Scan(); {
-		fields := strings.Fields(lines.Text())
+	for line := range strings.Lines(string(out)) {
+		fields := strings.Fields(line)
 		if len(fields) < 4 || !strings.HasPrefix(fields[0], "Benchmark") {
 			continue
 		}
@@ -107,7 +106,7 @@ func longSweep(ctx context.Context, b *bench) (func(sample) error, error) {
 		return nil, err
 	}
 	fmt.Fprintf(os.Stderr, "a sweep of %d seeds\n", b.long)
-	out, err := output(ctx, program, "sweep", "raft/kv", "--json", "--findings="+program+".findings", fmt.Sprintf("--seeds=1-%d", b.long), "--workers=2")
+	out, err := sweep(ctx, program, 1, b.long, 2)
 	if err != nil {
 		return nil, err
 	}
@@ -122,44 +121,35 @@ func longSweep(ctx context.Context, b *bench) (func(sample) error, error) {
 	}, err
 }
 
-// twoWorkers is the speed of a sweep with two workers, as a share of that of two sweeps with one.
-const twoWorkers = "sweep share"
+// The wall time, in nanoseconds, of the same seeds in one process with two workers, and in two processes with one each.
+const (
+	twoWorkers   = "sweep with two workers"
+	twoProcesses = "sweep with two processes"
+)
 
-// sweepShare runs the same seeds by one process with two workers, and by two processes with one each.
-func sweepShare(ctx context.Context, b *bench) (func(sample) error, error) {
+func parallelSweeps(ctx context.Context, b *bench) (func(sample) error, error) {
 	program, err := b.buildCommand(ctx)
-	sweep := func(first, last, workers int) func() error {
-		return func() error {
-			_, err := output(ctx, program, "sweep", "raft/kv", "--json", "--findings="+program+".findings",
-				fmt.Sprintf("--seeds=%d-%d", first, last), fmt.Sprintf("--workers=%d", workers))
-			return err
-		}
-	}
 	return func(into sample) error {
-		alone, err := together(sweep(1, b.seeds, 1), sweep(b.seeds+1, 2*b.seeds, 1))
-		if err != nil {
+		started, other := time.Now(), make(chan error)
+		go func() {
+			_, err := sweep(ctx, program, 1, b.seeds, 1)
+			other <- err
+		}()
+		_, err := sweep(ctx, program, b.seeds+1, 2*b.seeds, 1)
+		if err := errors.Join(err, <-other); err != nil {
 			return err
 		}
-		joined, err := together(sweep(1, 2*b.seeds, 2))
-		into[twoWorkers] = alone.Seconds() / joined.Seconds()
+		into[twoProcesses], started = float64(time.Since(started)), time.Now()
+		_, err = sweep(ctx, program, 1, 2*b.seeds, 2)
+		into[twoWorkers] = float64(time.Since(started))
 		return err
 	}, err
 }
 
-// together runs all at once, and returns how long the slowest took.
-func together(all ...func() error) (time.Duration, error) {
-	started := time.Now()
-	errs := make(chan error)
-	for _, f := range all {
-		go func() { errs <- f() }()
-	}
-	var first error
-	for range all {
-		if err := <-errs; err != nil && first == nil {
-			first = err
-		}
-	}
-	return time.Since(started), first
+// sweep sweeps raft/kv, and returns the JSON summary.
+func sweep(ctx context.Context, program string, first, last, workers int) ([]byte, error) {
+	return output(ctx, program, "sweep", "raft/kv", "--json", "--findings="+program+".findings",
+		fmt.Sprintf("--seeds=%d-%d", first, last), fmt.Sprintf("--workers=%d", workers))
 }
 
 func output(ctx context.Context, name string, args ...string) ([]byte, error) {
@@ -168,16 +158,10 @@ func output(ctx context.Context, name string, args ...string) ([]byte, error) {
 
 func outputIn(ctx context.Context, dir, name string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir = dir
-	return outputOf(cmd)
-}
-
-func outputOf(cmd *exec.Cmd) ([]byte, error) {
-	var complaint bytes.Buffer
-	cmd.Stderr = &complaint
+	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w\n%s%s", strings.Join(cmd.Args, " "), err, out, complaint.Bytes())
+		return nil, fmt.Errorf("%s: %w\n%s", cmd, err, out)
 	}
 	return out, nil
 }
