@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/results"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 )
@@ -180,11 +181,7 @@ func (c *coordinator) recordAnswer(a *answer) error {
 		g.latest[f.Signature] = f.Seeds[len(f.Seeds)-1]
 	}
 	g.pace = part.Wall / time.Duration(part.Tally.Seeds)
-	m := c.crew[a.Worker]
-	if m == nil {
-		m = &crewMember{}
-		c.crew[a.Worker] = m
-	}
+	m := collect.Entry(c.crew, a.Worker)
 	m.Scenario, m.Seeds, m.Heard = a.Job.Scenario, m.Seeds+part.Tally.Seeds, time.Now()
 	return nil
 }

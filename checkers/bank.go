@@ -102,9 +102,7 @@ func (c *Bank[A, Q]) Decide(request Q, approved bool) {
 	case !approved && slices.Contains(q.posted, true):
 		c.declined.Violatef("%v is declined, but is in the log of %v", request, q.legs[slices.Index(q.posted, true)].Account)
 	default:
-		if q.decided {
-			c.decided.Hold()
-		}
+		c.decided.HoldIf(q.decided)
 		q.decided, q.approved = true, approved
 	}
 }
@@ -212,9 +210,7 @@ func (c *Bank[A, Q]) total() {
 		c.conserved.Violatef("accounts have %d, with %d in flight, but should have %d", have, flight, want)
 		return
 	}
-	if moved {
-		c.conserved.Hold()
-	}
+	c.conserved.HoldIf(moved)
 }
 
 // above checks a balance against the account's limit.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -209,17 +210,11 @@ func (c *Causality[I]) item(name I) int32 {
 }
 
 func (c *Causality[I]) maker(id sim.NodeID) *causalMaker {
-	for int(id) >= len(c.makers) {
-		c.makers = append(c.makers, causalMaker{})
-	}
-	return &c.makers[id]
+	return collect.Slot(&c.makers, int(id))
 }
 
 func (c *Causality[I]) observer(id sim.NodeID) *causalObserver {
-	for int(id) >= len(c.observers) {
-		c.observers = append(c.observers, causalObserver{})
-	}
-	return &c.observers[id]
+	return collect.Slot(&c.observers, int(id))
 }
 
 // until adds the last items that a maker has made up to a count of its steps: all those of one step.

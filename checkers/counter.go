@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -227,10 +228,7 @@ func (c *counter) checkSums() Result {
 			}
 			return over
 		})
-		var may []int64
-		for _, op := range open {
-			may = append(may, op.Input.(Add).Delta)
-		}
+		may := collect.Map(open, func(op *sim.Op) int64 { return op.Input.(Add).Delta })
 		for _, op := range c.adds[next:] {
 			if op.Call > total.Return || len(may) > mostPossible {
 				break

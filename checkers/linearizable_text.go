@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -168,10 +169,7 @@ func withFailures(r Result, failed []*sim.Op) Result {
 	r.Shown = witnesses(slices.Concat(r.Witnesses(), failed)...)
 	r.Ops = witnesses(slices.Concat(r.Ops, failed)...)
 	const most = 3
-	var list []string
-	for _, op := range failed[:min(len(failed), most)] {
-		list = append(list, told(op))
-	}
+	list := collect.Map(failed[:min(len(failed), most)], told)
 	if more := len(failed) - most; more > 0 {
 		list = append(list, fmt.Sprintf("%d more", more))
 	}

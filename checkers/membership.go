@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -322,16 +323,10 @@ func (m *Membership) Quiet(live, silent []sim.NodeID) {
 }
 
 func (m *Membership) member(id sim.NodeID) *groupMember {
-	for int(id) >= len(m.members) {
-		m.members = append(m.members, groupMember{})
-	}
-	return &m.members[id]
+	return collect.Slot(&m.members, int(id))
 }
 
 func (m *Membership) view(observer, id sim.NodeID) *view {
 	g := m.member(observer)
-	for int(id) >= len(g.views) {
-		g.views = append(g.views, view{})
-	}
-	return &g.views[id]
+	return collect.Slot(&g.views, int(id))
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/collect"
 )
 
 // MultiRegisterModel is many registers at once, which hold this at first: an operation is a transaction of RegisterWrites and
@@ -74,9 +76,5 @@ func (r registers) write(m RegisterWrite) registers {
 }
 
 func (r registers) String() string {
-	var words []string
-	for _, m := range r.held {
-		words = append(words, m.Key+" "+plainText(m.Text))
-	}
-	return "{" + strings.Join(words, ", ") + "}"
+	return "{" + collect.Join(r.held, ", ", func(m RegisterWrite) string { return m.Key + " " + plainText(m.Text) }) + "}"
 }

@@ -43,6 +43,13 @@ func (p *Property) String() string { return p.Quantifier.String() + " " + strcon
 // Hold records that the property holds at this moment.
 func (p *Property) Hold() { p.HoldFor(1) }
 
+// HoldIf calls Hold if a condition is true. Unlike with Check, a false condition is not a violation.
+func (p *Property) HoldIf(condition bool) {
+	if condition {
+		p.Hold()
+	}
+}
+
 // HoldFor records that the property holds for this many cases, such as the elements of a list that a check went through.
 // Zero cases record nothing, so a check of empty input is no evidence.
 func (p *Property) HoldFor(cases int) {

@@ -154,9 +154,7 @@ func (r *Raft) Append(id sim.NodeID, index, term, digest uint64) {
 	}
 	e := raftEntry{term, digest, mix(mix(m.log[end-1].chain, term), digest)}
 	m.log = append(m.log, e)
-	if m.leads != 0 {
-		r.leaderAppendOnly.Hold()
-	}
+	r.leaderAppendOnly.HoldIf(m.leads != 0)
 	l := r.linkTo(index, term, e.chain, id)
 	if l.chain != e.chain {
 		r.logMatching.Violatef("%v and %v have different logs up to their entry %d/%d (index/term)%s",

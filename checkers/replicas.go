@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -123,8 +124,5 @@ func (c *Convergence[S]) Quiet(replicas ...sim.NodeID) {
 }
 
 func (c *Convergence[S]) of(replica sim.NodeID) *stated[S] {
-	for int(replica) >= len(c.states) {
-		c.states = append(c.states, stated[S]{})
-	}
-	return &c.states[replica]
+	return collect.Slot(&c.states, int(replica))
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -237,15 +238,9 @@ func (c *Sessions) search(list []sessionWrite, number uint64) (int, bool) {
 }
 
 func (c *Sessions) replica(id sim.NodeID) *sessionReplica {
-	for int(id) >= len(c.replicas) {
-		c.replicas = append(c.replicas, sessionReplica{})
-	}
-	return &c.replicas[id]
+	return collect.Slot(&c.replicas, int(id))
 }
 
 func (c *Sessions) client(id sim.NodeID) *sessionClient {
-	for int(id) >= len(c.clients) {
-		c.clients = append(c.clients, sessionClient{})
-	}
-	return &c.clients[id]
+	return collect.Slot(&c.clients, int(id))
 }

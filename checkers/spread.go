@@ -181,9 +181,7 @@ func (c *Spread[K, V, S]) take(site sim.NodeID, key K, h held[V, S]) {
 		}
 		return
 	}
-	if ok && old.deleted {
-		c.resurrected.Hold()
-	}
+	c.resurrected.HoldIf(ok && old.deleted)
 	c.forward.Hold()
 	if ok && h.version == old.version {
 		h.at = max(h.at, old.at)
@@ -232,9 +230,7 @@ func (c *Spread[K, V, S]) Quiet(sites ...sim.NodeID) {
 		all.Violatef("%s", missing[0])
 		return
 	}
-	if len(c.keys) > 0 {
-		all.Hold()
-	}
+	all.HoldIf(len(c.keys) > 0)
 }
 
 // Missing says which of these sites do not have the latest of which keys, a sentence each. A site without the value of a

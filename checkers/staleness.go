@@ -106,9 +106,7 @@ func (c *Staleness[M]) Check(now clock.Time) {
 			}
 		}
 	}
-	if len(c.updates) > 0 && now.Sub(c.calm) > c.bound {
-		c.bounded.Hold()
-	}
+	c.bounded.HoldIf(len(c.updates) > 0 && now.Sub(c.calm) > c.bound)
 }
 
 // Stale is what an instant looks like.

@@ -397,12 +397,8 @@ func (c *Topic[P, R]) quiet(p *topicPartition[P, R]) {
 			}
 		}
 	}
-	if below {
-		c.lost.Hold()
-	}
-	if any {
-		c.unseen.Hold()
-	}
+	c.lost.HoldIf(below)
+	c.unseen.HoldIf(any)
 }
 
 func (c *Topic[P, R]) partition(name P) *topicPartition[P, R] {

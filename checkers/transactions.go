@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -76,11 +77,7 @@ func plainText(text string) string {
 }
 
 func (t Txn) String() string {
-	words := make([]string, len(t))
-	for i, m := range t {
-		words[i] = m.String()
-	}
-	return strings.Join(words, ", ")
+	return collect.Join(t, ", ", Mop.String)
 }
 
 // Level is how well transactions are isolated. Each level allows less than the one before it.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -157,11 +158,7 @@ func readTxns(ops []*sim.Op) *txnHistory {
 				}
 			case TextRead:
 				if op.Outcome == sim.OK && op.Output != nil {
-					list := make([]int, len(m.List))
-					for i, text := range m.List {
-						list[i] = h.number(text)
-					}
-					h.read(t, key(m.Key), list)
+					h.read(t, key(m.Key), collect.Map(m.List, h.number))
 				}
 			default:
 				panic(fmt.Sprintf("checkers: %T is not an operation of a transaction", m))

@@ -92,9 +92,7 @@ func (v *Votes) keeps(id sim.NodeID, earlier, later ballot) bool {
 	case later.term < earlier.term:
 		v.keep.Violatef("%v goes back from term %d to term %d", id, earlier.term, later.term)
 	case later.term > earlier.term || earlier.vote == sim.Nobody || later.vote == earlier.vote:
-		if earlier.term > 0 {
-			v.keep.Hold()
-		}
+		v.keep.HoldIf(earlier.term > 0)
 		return true
 	case later.vote == sim.Nobody:
 		v.keep.Violatef("%v has forgotten its vote for %v in term %d", id, earlier.vote, later.term)

@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/histories"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -81,7 +82,8 @@ Exit codes: 0 valid; 1 invalid or unknown; 2 the file cannot be read or is not a
 		case len(args) != 1:
 			return fmt.Errorf("check takes one file, not %d", len(args))
 		case !model.given:
-			return fmt.Errorf("check needs --model MODEL; choose one of %s", names(histories.Models(), func(m *histories.Model) string { return m.Name }))
+			known := collect.Join(histories.Models(), ", ", func(m *histories.Model) string { return m.Name })
+			return fmt.Errorf("check needs --model MODEL; choose one of %s", known)
 		}
 		for _, f := range []struct {
 			given bool
@@ -122,7 +124,7 @@ func also(m *histories.Model) string {
 // heeding names the models that a flag is for.
 func heeding(flag string) string {
 	models := slices.DeleteFunc(histories.Models(), func(m *histories.Model) bool { return !slices.Contains(m.Options, flag) })
-	list := names(models, func(m *histories.Model) string { return m.Name })
+	list := collect.Join(models, ", ", func(m *histories.Model) string { return m.Name })
 	if i := strings.LastIndex(list, ", "); i >= 0 {
 		list = list[:i] + " or " + list[i+2:]
 	}

@@ -38,6 +38,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/measure"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -256,10 +257,7 @@ func (a *app) scenario(args []string) (*harness.Scenario, error) {
 
 // completeScenarios offers names to a shell.
 func (a *app) completeScenarios(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-	var names []string
-	for _, s := range a.registry.All() {
-		names = append(names, s.Name+"\t"+s.Doc)
-	}
+	names := collect.Map(a.registry.All(), func(s *harness.Scenario) string { return s.Name + "\t" + s.Doc })
 	return names, cobra.ShellCompDirectiveDefault // a cluster spec or a trace may stand in place of a name
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/export"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -42,7 +43,7 @@ in this build. The history of a range of steps may lack the writes that its read
 		case len(args) != 1:
 			return fmt.Errorf("export takes one file, not %d", len(args))
 		case !format.given:
-			return fmt.Errorf("export needs --format; choose one of %s", names(export.Formats, formatName))
+			return fmt.Errorf("export needs --format; choose one of %s", collect.Join(export.Formats, ", ", formatName))
 		}
 		file, err := trace.OpenFile(args[0])
 		if err != nil {

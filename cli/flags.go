@@ -7,12 +7,12 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -100,16 +100,8 @@ func named[T any](what string, list []T, name func(T) string) func(text string) 
 				return one, nil
 			}
 		}
-		return none, fmt.Errorf("unknown %s %q; choose one of %s", what, text, names(list, name))
+		return none, fmt.Errorf("unknown %s %q; choose one of %s", what, text, collect.Join(list, ", ", name))
 	}
-}
-
-func names[T any](list []T, name func(T) string) string {
-	all := make([]string, len(list))
-	for i, one := range list {
-		all[i] = name(one)
-	}
-	return strings.Join(all, ", ")
 }
 
 // newNodes adds --nodes to a command that draws plans. sized puts what it says behind the names of scenarios.
@@ -146,12 +138,15 @@ func oneSeed(text string) (uint64, error) {
 	return rs[0].First, nil
 }
 
-func stepNumber(text string) (uint64, error) {
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%q is not a step; use a positive number", text)
+// ordinal parses the number of a step or a record, which count from 1.
+func ordinal(noun string) func(text string) (uint64, error) {
+	return func(text string) (uint64, error) {
+		n, err := strconv.ParseUint(text, 10, 64)
+		if err != nil || n == 0 {
+			return 0, fmt.Errorf("%q is not a %s; use a positive number", text, noun)
+		}
+		return n, nil
 	}
-	return n, nil
 }
 
 func workerCount(text string) (int, error) {

@@ -203,18 +203,7 @@ func plantable(ctx context.Context, b *mutants.Bench, patterns []string) ([]*mut
 	if info, ok := debug.ReadBuildInfo(); ok {
 		b.Main = info.Path
 	}
-	var err error
-	if b.Root, b.Module, err = mutants.Locate(ctx, b.Main); err != nil {
-		return nil, err
-	}
-	all, err := mutants.Load(b.Root, b.Module)
-	switch {
-	case err != nil:
-		return nil, err
-	case len(all) == 0:
-		return nil, fmt.Errorf("there are no mutants: %s has no file mutants/*.txtar, */mutants/*.txtar or models/*/mutants/*.txtar", b.Root)
-	}
-	return mutants.Choose(all, patterns)
+	return b.Select(ctx, patterns)
 }
 
 func (a *app) printMutants(r *mutants.Report) error {

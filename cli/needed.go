@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -103,12 +104,7 @@ func (e *eachJSON) tableHeader() []string {
 
 // describeNecessity says how many of a plan's faults the violation needs.
 func (e *eachJSON) describeNecessity(of int) string {
-	needed := 0
-	for _, one := range e.Without {
-		if one.Came != nil && *one.Came == 0 {
-			needed++
-		}
-	}
+	needed := collect.Count(e.Without, func(one leftOutJSON) bool { return one.Came != nil && *one.Came == 0 })
 	faults := "the fault"
 	if of > 1 {
 		faults = "all " + strconv.Itoa(of) + " faults"

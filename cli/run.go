@@ -47,7 +47,7 @@ them. A plan from another build may produce a different run, so it gets a warnin
 		ValidArgsFunction: a.completeScenarios,
 	}
 	which := newChoice(c, "run", "this file, or every plan in this directory")
-	until := newOption(c, "until-step", "K", "stop after this step and its handler's other effects, and check the run so far", stepNumber)
+	until := newOption(c, "until-step", "K", "stop after this step and its handler's other effects, and check the run so far", ordinal("step"))
 	record := newOption(c, "trace", "FILE", "record a trace in this file", path)
 	page := newOption(c, "report", "FILE", "write an HTML report to this file", path)
 	asJSON := newSwitch(c, "print JSON: one object")

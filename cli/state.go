@@ -12,6 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -42,7 +43,7 @@ cannot reproduce step by step is rejected.`,
 	seed := newOption(c, "seed", "N", "run the scenario with this seed (1 or more)", oneSeed)
 	sized := newNodes(c)
 	view := newOption(c, "view", "NAME", "show this view; the /partition suffix is optional if there is only one", viewName)
-	lsn := newOption(c, "lsn", "N", "show the view as of this record, counted from 1 (default: the last)", recordNumber)
+	lsn := newOption(c, "lsn", "N", "show the view as of this record, counted from 1 (default: the last)", ordinal("record"))
 	asJSON := newSwitch(c, "print JSON: an object, or a list of the views")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if lsn.given && !view.given {
@@ -128,11 +129,7 @@ type viewJSON struct {
 
 func (a *app) listViews(title string, views []harness.View, asJSON bool) error {
 	if asJSON {
-		list := make([]viewJSON, len(views))
-		for i, v := range views {
-			list[i] = viewJSON{v.Name, v.Doc, len(v.Log)}
-		}
-		return a.printJSON(list)
+		return a.printJSON(collect.Map(views, func(v harness.View) viewJSON { return viewJSON{v.Name, v.Doc, len(v.Log)} }))
 	}
 	fmt.Fprintln(a.stdout, title)
 	t := cmdline.Table{Right: 1}
@@ -194,12 +191,4 @@ func viewName(text string) (string, error) {
 		return "", errors.New("the name is empty; omit the flag to list the views")
 	}
 	return text, nil
-}
-
-func recordNumber(text string) (uint64, error) {
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%q is not a record; use a positive number", text)
-	}
-	return n, nil
 }

@@ -79,8 +79,8 @@ type stepWindow func(path string, h *trace.Header) (first, last uint64, err erro
 
 // newWindow adds --from-step and --to-step to a command that does something with the steps of a trace.
 func newWindow(c *cobra.Command, do string) stepWindow {
-	from := newOption(c, "from-step", "K", "the first step to "+do, stepNumber)
-	to := newOption(c, "to-step", "K", "the last step to "+do, stepNumber)
+	from := newOption(c, "from-step", "K", "the first step to "+do, ordinal("step"))
+	to := newOption(c, "to-step", "K", "the last step to "+do, ordinal("step"))
 	return func(path string, h *trace.Header) (first, last uint64, err error) {
 		first, last = 1, math.MaxUint64
 		if from.given {

@@ -3,10 +3,12 @@ package export
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -194,7 +196,7 @@ func (p *timeline) begin(h *handler) {
 	if h.Text != "" {
 		name = h.Text
 	}
-	a := args{Step: h.N, Life: h.Incarnation, Lamport: h.Lamport, State: changes(&h.Step)}
+	a := args{Step: h.N, Life: h.Incarnation, Lamport: h.Lamport, State: collect.Map(h.Step.Changes, trace.Change.String)}
 	if h.Peer != sim.Nobody {
 		a.From = p.header.Name(h.Peer)
 	}
@@ -378,10 +380,5 @@ func (all operations) take(number string) *operation {
 
 // left are all, in the order of their steps.
 func (all operations) left() []*operation {
-	var left []*operation
-	for _, o := range all {
-		left = append(left, o)
-	}
-	slices.SortFunc(left, func(a, b *operation) int { return cmp.Compare(a.N, b.N) })
-	return left
+	return slices.SortedFunc(maps.Values(all), func(a, b *operation) int { return cmp.Compare(a.N, b.N) })
 }

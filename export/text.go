@@ -67,12 +67,3 @@ func (e *exporter) heading(s *trace.Step) string {
 	}
 	return s.Kind.String() + " " + s.Text
 }
-
-// changes are a step's changes as texts.
-func changes(s *trace.Step) []string {
-	var all []string
-	for _, c := range s.Changes {
-		all = append(all, c.String())
-	}
-	return all
-}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -86,10 +87,7 @@ func (r *Run) coverRoles() {
 // operation is no sign that the history has its kind at all.
 func (r *Run) coverOps() {
 	kinds, ops := r.Scenario.Space.OpKinds, r.Plan.Ops
-	came := make([]*Count, len(kinds))
-	for i, k := range kinds {
-		came[i] = r.declareCoverage(k.Kind)
-	}
+	came := collect.Map(kinds, func(k nemesis.OpKind) *Count { return r.declareCoverage(k.Kind) })
 	kindOf := make([]int, len(ops)) // its place in kinds, or -1
 	for j := range ops {
 		if kindOf[j] = indexOfOpKind(kinds, ops[j].Kind); kindOf[j] >= 0 && clock.Time(ops[j].At) <= r.World.Now() {

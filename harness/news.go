@@ -4,6 +4,7 @@ import (
 	"math/bits"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 )
 
 // News is what some runs have shown that others had not.
@@ -46,7 +47,7 @@ func (t *Tally) News(other *Tally) (n News) {
 		}
 	}
 	for name, d := range other.counts {
-		n.States += bits.OnesCount64(d.magnitudes() &^ t.distributionOf(name).magnitudes())
+		n.States += bits.OnesCount64(d.magnitudes() &^ collect.Entry(t.counts, name).magnitudes())
 	}
 	return n
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -79,11 +80,7 @@ func listChoices[T any](list []T, text func(T) string) string {
 	if len(list) == 0 {
 		return "the scenario declares none"
 	}
-	var names []string
-	for _, one := range list {
-		names = append(names, text(one))
-	}
-	return "choose from " + strings.Join(names, ", ")
+	return "choose from " + collect.Join(list, ", ", text)
 }
 
 // ReadPlanFile reads a file that holds a plan, perhaps among other things.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -179,11 +180,8 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 		}
 		return s.applyVariants(names)
 	}
-	known := make([]string, len(r.list))
-	for i, s := range r.list {
-		known[i] = s.Name
-	}
-	return nil, fmt.Errorf("unknown scenario %q: choose from %s", base, cmp.Or(strings.Join(known, ", "), "none"))
+	known := collect.Join(r.list, ", ", func(s *Scenario) string { return s.Name })
+	return nil, fmt.Errorf("unknown scenario %q: choose from %s", base, cmp.Or(known, "none"))
 }
 
 // OpenFiles has names that end in .yaml or .yml, in any case, be those of files, which open makes scenarios of.

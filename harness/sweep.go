@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -180,7 +181,7 @@ func (t *Tally) addResult(r *Result) {
 	}
 	t.Checks.Add(r.Checks)
 	for _, c := range r.Contents {
-		t.distributionOf(c.Name).Add(c.N)
+		collect.Entry(t.counts, c.Name).Add(c.N)
 	}
 	for _, c := range r.Coverage {
 		t.mergeCoverage(Covered{c.Name, c.N, min(c.N, 1)})
@@ -201,7 +202,7 @@ func (t *Tally) Merge(o *Tally) {
 	t.Steps += o.Steps
 	t.Checks.Merge(&o.Checks)
 	for name, d := range o.counts {
-		t.distributionOf(name).Merge(d)
+		collect.Entry(t.counts, name).Merge(d)
 	}
 	for _, c := range o.covered {
 		t.mergeCoverage(c)
@@ -216,15 +217,6 @@ func (t *Tally) keepErr(seed uint64, err error) {
 	if err != nil && (t.Err == nil || seed < t.errSeed) {
 		t.Err, t.errSeed = err, seed
 	}
-}
-
-func (t *Tally) distributionOf(name string) *Distribution {
-	d := t.counts[name]
-	if d == nil {
-		d = &Distribution{}
-		t.counts[name] = d
-	}
-	return d
 }
 
 func (t *Tally) addFinding(f Finding) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 )
 
 // tallyJSON is a Tally that another process merges with its own.
@@ -93,7 +94,7 @@ func (t *Tally) UnmarshalJSON(data []byte) error {
 	}
 	for name, values := range j.Contents {
 		for _, v := range values {
-			t.distributionOf(name).addValue(v[0], v[1])
+			collect.Entry(t.counts, name).addValue(v[0], v[1])
 		}
 	}
 	for _, c := range j.Coverage {

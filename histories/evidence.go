@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -118,11 +119,7 @@ func transactionAccesses(op *sim.Op) (all []access) {
 		case checkers.RegisterWrite:
 			a = writeOf(m.Key, m.Text)
 		case checkers.ListRead:
-			elements := make([]string, len(m.List))
-			for i, n := range m.List {
-				elements[i] = strconv.Itoa(n)
-			}
-			a = readOf(m.Key, elements)
+			a = readOf(m.Key, collect.Map(m.List, strconv.Itoa))
 		case checkers.TextRead:
 			a = readOf(m.Key, m.List)
 		case checkers.RegisterRead:
@@ -171,11 +168,9 @@ func (e evidence) findGap(ops []*sim.Op) gap {
 	return g
 }
 
-func countOK[Input any](ops []*sim.Op) (n int) {
-	for _, op := range ops {
-		if _, ok := op.Input.(Input); ok && op.Outcome == sim.OK {
-			n++
-		}
-	}
-	return n
+func countOK[Input any](ops []*sim.Op) int {
+	return collect.Count(ops, func(op *sim.Op) bool {
+		_, ok := op.Input.(Input)
+		return ok && op.Outcome == sim.OK
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -465,11 +466,7 @@ func (m feedMop) String() string {
 }
 
 func (t *feedTxn) String() string {
-	words := make([]string, len(t.mops))
-	for i, m := range t.mops {
-		words[i] = m.String()
-	}
-	return strings.Join(words, ", ")
+	return collect.Join(t.mops, ", ", feedMop.String)
 }
 
 // String is in the words of the file: [offset record].

@@ -35,6 +35,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -75,12 +76,7 @@ func (h *History) Count(o sim.Outcome) (n int) {
 			n++
 		}
 	}
-	for _, op := range h.Ops {
-		if op.Outcome == o {
-			n++
-		}
-	}
-	return n
+	return n + collect.Count(h.Ops, func(op *sim.Op) bool { return op.Outcome == o })
 }
 
 // Check judges a file, plain or gzipped, by a model. The verdict is Unknown if nothing in the file could have violated it. An error

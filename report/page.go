@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -172,10 +173,7 @@ func bundle(main string) string {
 			m := importLine.FindStringSubmatch(line)
 			return fmt.Sprintf("const %s = modules[%q];", strings.ReplaceAll(m[1], " as ", ": "), m[2])
 		})
-		var exports []string
-		for _, m := range exportWord.FindAllStringSubmatch(text, -1) {
-			exports = append(exports, m[2])
-		}
+		exports := collect.Map(exportWord.FindAllStringSubmatch(text, -1), func(m []string) string { return m[2] })
 		text = exportWord.ReplaceAllString(text, "$1 $2")
 		text = exportList.ReplaceAllString(text, "")
 		if name == "vendor/uPlot.js" { // a plain script

@@ -35,13 +35,17 @@ func Handler(file io.ReaderAt, size int64, about About, host string) (http.Handl
 		w.Header().Set("Content-Type", "application/octet-stream")
 		http.ServeContent(w, r, "", time.Time{}, io.NewSectionReader(file, 0, size))
 	})
-	story := sync.OnceValues(func() ([]byte, error) { return storyJSON(file, size) })
+	story := sync.OnceValues(func() ([]byte, error) { return traceJSON(file, size, Story) })
 	mux.HandleFunc("GET /story", func(w http.ResponseWriter, r *http.Request) {
 		text, err := story()
 		writeJSON(w, text, err)
 	})
 	mux.HandleFunc("GET /value", func(w http.ResponseWriter, r *http.Request) {
-		text, err := valueJSON(file, size, r.URL.Query().Get("of"))
+		text, err := traceJSON(file, size, func(t *trace.Reader) (v Value, err error) {
+			v.Value = r.URL.Query().Get("of")
+			v.Story, err = Trail(t, v.Value)
+			return v, err
+		})
 		writeJSON(w, text, err)
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -62,28 +66,17 @@ func Handler(file io.ReaderAt, size int64, about About, host string) (http.Handl
 	}), nil
 }
 
-func storyJSON(file io.ReaderAt, size int64) ([]byte, error) {
+// traceJSON opens a reader of its own, since requests are concurrent, and returns what read makes of it as JSON.
+func traceJSON[T any](file io.ReaderAt, size int64, read func(*trace.Reader) (T, error)) ([]byte, error) {
 	t, err := trace.Open(file, size)
 	if err != nil {
 		return nil, err
 	}
-	story, err := Story(t)
+	result, err := read(t)
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(story)
-}
-
-func valueJSON(file io.ReaderAt, size int64, value string) ([]byte, error) {
-	t, err := trace.Open(file, size)
-	if err != nil {
-		return nil, err
-	}
-	story, err := Trail(t, value)
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(Value{value, story})
+	return json.Marshal(result)
 }
 
 func writeJSON(w http.ResponseWriter, text []byte, err error) {

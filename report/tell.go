@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -300,10 +301,7 @@ func (s *story) predicate(all []*telling) string {
 		}
 		return fmt.Sprintf("is active until %s.", t.ended.At)
 	case sim.KindDrop:
-		var deaf []string
-		for _, t := range all {
-			deaf = append(deaf, s.name(t.Node))
-		}
+		deaf := collect.Map(all, func(t *telling) string { return s.name(t.Node) })
 		deaf = slices.Compact(slices.Sorted(slices.Values(deaf)))
 		return fmt.Sprintf("%s, but the message is lost on the way to %s.", brief(t.say, mostText), enumerate(deaf))
 	case sim.KindDeliver:

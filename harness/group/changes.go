@@ -53,20 +53,12 @@ func WatchMembers(r *harness.Run) {
 	promoted := r.Checks.Sometimes("a learner got a vote")
 	removed := r.Checks.Sometimes("a member was removed")
 	before := make([]replicated.Members, r.Plan.Nodes+1)
-	r.World.Watch(func(s *sim.Step) {
-		now, ok := s.Payload.(replicated.Regrouped)
-		if !ok {
-			return
-		}
+	sim.On(r.World, func(s *sim.Step, now replicated.Regrouped) {
 		was := &before[s.Node]
 		for _, id := range was.Learners {
-			if slices.Contains(now.Voters, id) {
-				promoted.Hold()
-			}
+			promoted.HoldIf(slices.Contains(now.Voters, id))
 		}
-		if was.Include(s.Node) && !now.Include(s.Node) {
-			removed.Hold()
-		}
+		removed.HoldIf(was.Include(s.Node) && !now.Include(s.Node))
 		*was = now.Members
 	})
 }
@@ -74,9 +66,5 @@ func WatchMembers(r *harness.Run) {
 // WatchJoint demands that a change has had two majorities decide, in a sweep of a protocol that changes several voters at once so.
 func WatchJoint(r *harness.Run) {
 	joint := r.Checks.Sometimes("a joint configuration was entered")
-	r.World.Watch(func(s *sim.Step) {
-		if now, ok := s.Payload.(replicated.Regrouped); ok && len(now.Outgoing) > 0 {
-			joint.Hold()
-		}
-	})
+	sim.On(r.World, func(_ *sim.Step, now replicated.Regrouped) { joint.HoldIf(len(now.Outgoing) > 0) })
 }

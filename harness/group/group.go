@@ -217,9 +217,7 @@ func (g *Group) countsWhatIsThere(leader sim.NodeID, counts *checkers.Property) 
 				leader, l.Term(), id, match, log.TermOf(match), has.Last(), has.TermOf(match))
 			return
 		}
-		if match > 0 {
-			counts.Hold()
-		}
+		counts.HoldIf(match > 0)
 	}
 }
 

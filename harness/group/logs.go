@@ -57,11 +57,7 @@ func WatchInside(r *harness.Run) {
 	groups := make(map[string]*logs)
 	var scope string // of the latest fact: many come in a row
 	var latest *logs
-	r.World.Watch(func(s *sim.Step) {
-		f, ok := s.Payload.(sim.Scoped)
-		if !ok {
-			return
-		}
+	sim.On(r.World, func(s *sim.Step, f sim.Scoped) {
 		if latest == nil || f.Scope != scope {
 			if groups[f.Scope] == nil {
 				groups[f.Scope] = &logs{check: checkers.NewRaft(r.Checks)}

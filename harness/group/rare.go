@@ -19,14 +19,10 @@ func WatchRare(r *harness.Run) {
 		served = r.Checks.Sometimes("a ReadIndex was served")
 	}
 	sim.On(r.World, func(_ *sim.Step, f replicated.SteppedDown) {
-		if f.Why == replicated.WhyQuorum {
-			cutOff.Hold()
-		}
+		cutOff.HoldIf(f.Why == replicated.WhyQuorum)
 	})
 	sim.On(r.World, func(_ *sim.Step, f replicated.Recovered) {
-		if f.TornBytes > 0 {
-			torn.Hold()
-		}
+		torn.HoldIf(f.TornBytes > 0)
 	})
 	sim.On(r.World, func(*sim.Step, replicated.Truncated) { truncated.Hold() })
 	sim.On(r.World, func(*sim.Step, replicated.DuplicateSuppressed) { duplicate.Hold() })

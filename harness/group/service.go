@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -54,10 +55,7 @@ func (s Service) Add(r *harness.Run) (g *Group, idle func() bool) {
 	}
 	g = New(r, s.Protocol)
 	r.AddClients(func(client int, ops []nemesis.Op) sim.Node {
-		calls := make([]replicated.Call, 0, len(ops)+8)
-		for _, o := range ops {
-			calls = append(calls, replicated.Call{At: o.At, Op: s.Op(o)})
-		}
+		calls := collect.Map(ops, func(o nemesis.Op) replicated.Call { return replicated.Call{At: o.At, Op: s.Op(o)} })
 		for i, o := range s.tailOps(r.Scenario.Tail, client, ops) {
 			calls = append(calls, replicated.Call{At: r.Plan.Duration + time.Duration(i)*time.Second, Op: s.Op(o)})
 		}
@@ -122,8 +120,6 @@ func Election(name, doc string, p Protocol) *harness.Scenario {
 func sawInfo(r *harness.Run) {
 	info := r.Checks.Sometimes("a client saw info")
 	for _, op := range r.World.History() {
-		if op.Outcome == sim.Info {
-			info.Hold()
-		}
+		info.HoldIf(op.Outcome == sim.Info)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -159,13 +160,7 @@ func (g *Group) isQuorum(id sim.NodeID, holds func(sim.NodeID) bool) bool {
 		members := m.Members()
 		return members.Quorum(holds)
 	}
-	n := 0
-	for _, id := range g.run.Servers() {
-		if holds(id) {
-			n++
-		}
-	}
-	return n >= nemesis.Majority(g.run.Plan.Nodes)
+	return collect.Count(g.run.Servers(), holds) >= nemesis.Majority(g.run.Plan.Nodes)
 }
 
 // sustainsLeader reports whether what holds of these members is what a leader needs.

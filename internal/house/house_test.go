@@ -31,6 +31,7 @@ var rules = []rule{
 	{pkg: "internal/pulse"},    // that a real program still computes
 	{pkg: "internal/layout"},   // how Go lays out values
 	{pkg: "internal/protobuf"}, // what protobuf messages say
+	{pkg: "internal/collect", linted: true},
 	{pkg: "clock", linted: true},
 	{pkg: "sim", ours: "clock internal/layout internal/protobuf", linted: true},
 	{pkg: "wal", ours: "sim clock", linted: true},
@@ -41,17 +42,17 @@ var rules = []rule{
 	{pkg: "netsim", ours: "sim clock", linted: true},
 	{pkg: "disksim", ours: "sim clock", linted: true},
 	{pkg: "nemesis", ours: "netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
-	{pkg: "checkers", ours: "sim clock", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
+	{pkg: "checkers", ours: "sim clock internal/collect", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
 	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf", others: "github.com/klauspost/compress"},
-	{pkg: "export", ours: "trace checkers sim clock"}, // never a scenario
-	{pkg: "report", ours: "trace nemesis sim clock"},
-	{pkg: "histories", ours: "checkers sim clock internal/charset", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
-	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock internal/pulse"},                           // never a model
-	{pkg: "harness/group", ours: "harness models/replicated checkers nemesis netsim trace sim clock internal/monitor"}, // any replicated log, and no protocol
+	{pkg: "export", ours: "trace checkers sim clock internal/collect"}, // never a scenario
+	{pkg: "report", ours: "trace nemesis sim clock internal/collect"},
+	{pkg: "histories", ours: "checkers sim clock internal/charset internal/collect", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
+	{pkg: "harness", ours: "checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect"},                           // never a model
+	{pkg: "harness/group", ours: "harness models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"}, // any replicated log, and no protocol
 	{pkg: "internal/monitor", ours: "harness nemesis netsim sim"},
-	{pkg: "internal/logcheck", ours: "internal/monitor harness models/raft models/replicated checkers nemesis sim"},
-	{pkg: "scenarios/internal/kit", ours: "harness nemesis netsim"},
-	{pkg: "scenarios/*", ours: "harness harness/group scenarios/internal/kit models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck"},
+	{pkg: "internal/logcheck", ours: "internal/monitor harness models/raft models/replicated checkers nemesis sim internal/collect"},
+	{pkg: "scenarios/internal/kit", ours: "harness nemesis netsim sim"},
+	{pkg: "scenarios/*", ours: "harness harness/group scenarios/internal/kit models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck internal/collect"},
 	{pkg: "scenarios", ours: "harness scenarios/*"},
 
 	{pkg: "live", ours: "sim clock"}, // the real world, for any model
@@ -72,13 +73,13 @@ var rules = []rule{
 
 	// Studies, which link what draws their curves, apart from the scenarios.
 	{pkg: "harness/measure", others: "github.com/spf13/pflag gonum.org/v1/plot"},
-	{pkg: "scenarios/*/studies", ours: "scenarios/* harness/group harness/measure models/* checkers netsim disksim sim clock", others: "github.com/spf13/pflag"},
+	{pkg: "scenarios/*/studies", ours: "scenarios/* harness/group harness/measure models/* checkers netsim disksim sim clock internal/collect", others: "github.com/spf13/pflag"},
 	{pkg: "studies", ours: "harness/measure scenarios/*/studies"},
 
 	// Front ends: only mains and tests import them.
 	{pkg: "simtest", ours: "harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
-	{pkg: "cli", ours: "harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit",
+	{pkg: "cli", ours: "harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},
@@ -86,7 +87,7 @@ var rules = []rule{
 	{pkg: "cmd/seedbed-guest", ours: "internal/commands"},
 
 	// Campaigns, which link a server and databases, apart from all others.
-	{pkg: "campaign", ours: "harness checkers trace internal/cmdline internal/results internal/seeds",
+	{pkg: "campaign", ours: "harness checkers trace internal/cmdline internal/results internal/seeds internal/collect",
 		others: "github.com/nats-io github.com/jackc/pgx github.com/ncruces/go-sqlite3 github.com/VictoriaMetrics/metrics github.com/klauspost/compress github.com/spf13/cobra github.com/spf13/pflag"},
 	{pkg: "cmd/seedbed-campaign", ours: "campaign scenarios harness internal/commands"},
 
@@ -99,21 +100,21 @@ var rules = []rule{
 
 	{pkg: "internal/charset", linted: true},
 	{pkg: "internal/yamlform", ours: "internal/charset", others: "go.yaml.in/yaml/v3"},
-	{pkg: "internal/seeds"},
+	{pkg: "internal/seeds", ours: "internal/collect"},
 	{pkg: "internal/cmdline", others: "github.com/spf13/cobra"},
 	{pkg: "internal/junit", ours: "trace"},
 	{pkg: "internal/cache", ours: "internal/cmdline", others: "github.com/spf13/cobra"},
-	{pkg: "internal/scaffold", ours: "internal/cmdline"},
+	{pkg: "internal/scaffold", ours: "internal/cmdline internal/collect"},
 	{pkg: "internal/results", ours: "harness internal/seeds"},
 	{pkg: "internal/lint", others: "golang.org/x/tools"},
 	{pkg: "internal/measured", ours: "harness/measure internal/race", others: suites + " github.com/spf13/pflag"},
 	{pkg: "tools/crosshash", ours: "guest/world harness scenarios sim"},
 	{pkg: "tools/cross", ours: "guest/build guest/world"},
-	{pkg: "tools/bench", ours: "internal/cmdline"},
+	{pkg: "tools/bench", ours: "internal/cmdline internal/collect"},
 	{pkg: "internal/house"},
 	{pkg: "internal/docs"},
 	{pkg: "internal/compat", ours: "cli"}, // its tests are of programs
-	{pkg: "internal/mutants", ours: "sim", others: "golang.org/x/tools"},
+	{pkg: "internal/mutants", ours: "sim internal/collect", others: "golang.org/x/tools"},
 	{pkg: "tools/mistakes", ours: "internal/mutants trace"},
 	{pkg: "tools/reach", ours: "guest guest/build disksim sim clock"},
 	{pkg: "tools/shots", ours: "internal/mutants"},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
@@ -193,13 +194,7 @@ func (s *server) quorum(self sim.NodeID, size func(voters int) int, counts func(
 // replicated.Members.Quorum, which the protocols under test use.
 func IsQuorum(group replicated.Members, size func(voters int) int, counts func(id sim.NodeID) bool) bool {
 	enough := func(voters []sim.NodeID) bool {
-		n := 0
-		for _, id := range voters {
-			if counts(id) {
-				n++
-			}
-		}
-		return n >= size(len(voters))
+		return collect.Count(voters, counts) >= size(len(voters))
 	}
 	return enough(group.Voters) && (len(group.Outgoing) == 0 || enough(group.Outgoing))
 }

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -288,7 +289,7 @@ func (b *Bench) learnProperties(ctx context.Context, o *Outcome, program program
 	b.doing(o, "looking for its properties")
 	out, cpu, err := b.command(ctx, b.dir, program, "sweep", o.In, "--json", "--workers="+strconv.Itoa(b.Workers), fmt.Sprintf("--seeds=1-%d", registering))
 	o.CPU += cpu.Seconds()
-	if err != nil && exitCode(err) != violated {
+	if err != nil && !Violated(err) {
 		return err
 	}
 	var swept sweepJSON
@@ -308,11 +309,11 @@ func (b *Bench) learnProperties(ctx context.Context, o *Outcome, program program
 func (b *Bench) sweepRange(ctx context.Context, o *Outcome, program program, first, seeds uint64) error {
 	flags := []string{"sweep", o.In, "--json", "--workers=" + strconv.Itoa(b.Workers), fmt.Sprintf("--seeds=%d-%d", first, first+seeds-1)}
 	if o.wanted() {
-		flags = append(flags, "--first="+o.Mutant.expression())
+		flags = append(flags, "--first="+o.Mutant.Expression())
 	}
 	out, cpu, err := b.command(ctx, b.dir, program, flags...)
 	o.CPU += cpu.Seconds()
-	if err == nil || exitCode(err) == violated {
+	if err == nil || Violated(err) {
 		err = o.takeSweep(first, out)
 	}
 	return err
@@ -324,13 +325,9 @@ func (o *Outcome) wanted() bool { return o.Mutant != nil && o.Mutant.Equivalent 
 // leastClean is how many seeds of a range at least are run of what must not fail.
 const leastClean = 500
 
-// expression matches the signatures of the properties that may catch the mutant.
-func (m *Mutant) expression() string {
-	var list []string
-	for _, p := range m.Properties {
-		list = append(list, regexp.QuoteMeta(p))
-	}
-	return "^(" + strings.Join(list, "|") + ")(: |$)" // a panic's goes on with what it said
+// Expression matches the signatures of the properties that may catch the mutant.
+func (m *Mutant) Expression() string {
+	return "^(" + collect.Join(m.Properties, "|", regexp.QuoteMeta) + ")(: |$)" // a panic's goes on with what it said
 }
 
 // find is the seed of the first find, or 0.
@@ -444,14 +441,10 @@ func (o *Outcome) add(c Catch) (expected bool) {
 	return c.Expected
 }
 
-// violated is the exit code of a sweep that has findings.
-const violated = 1
-
-func exitCode(err error) int {
-	if exit := new(exec.ExitError); errors.As(err, &exit) {
-		return exit.ExitCode()
-	}
-	return -1
+// Violated reports whether a run or a sweep that returned this error found a violation.
+func Violated(err error) bool {
+	exit := new(exec.ExitError)
+	return errors.As(err, &exit) && exit.ExitCode() == 1
 }
 
 // command runs a program in a folder. It returns what it printed and the processor time it took.
@@ -469,4 +462,20 @@ func (b *Bench) command(ctx context.Context, dir string, program program, args .
 		return out, 0, err
 	}
 	return out, c.ProcessState.UserTime() + c.ProcessState.SystemTime(), err
+}
+
+// Select locates the module of b.Main, and returns its mutants that match the patterns.
+func (b *Bench) Select(ctx context.Context, patterns []string) ([]*Mutant, error) {
+	var err error
+	if b.Root, b.Module, err = Locate(ctx, b.Main); err != nil {
+		return nil, err
+	}
+	all, err := Load(b.Root, b.Module)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(all) == 0:
+		return nil, fmt.Errorf("there are no mutants: %s has no file mutants/*.txtar, */mutants/*.txtar or models/*/mutants/*.txtar", b.Root)
+	}
+	return Choose(all, patterns)
 }

@@ -270,7 +270,7 @@ func TestMedian(t *testing.T) {
 
 func TestExpression(t *testing.T) {
 	m := &Mutant{Properties: []string{`always "no panic"`, `eventually "a (b)"`}}
-	re := regexp.MustCompile(m.expression())
+	re := regexp.MustCompile(m.Expression())
 	for signature, want := range map[string]bool{
 		`always "no panic": index # out of range`: true,
 		`eventually "a (b)"`:                      true,

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/collect"
 )
 
 // Verdict is what an outcome comes to. Those in capitals are failures.
@@ -223,12 +225,7 @@ func (o *Outcome) found() string {
 
 // expected tells whether the mutant names what caught it.
 func (o *Outcome) expected() string {
-	named := 0
-	for _, c := range o.Caught {
-		if c.Expected {
-			named++
-		}
-	}
+	named := collect.Count(o.Caught, func(c Catch) bool { return c.Expected })
 	switch {
 	case len(o.Caught) == 0:
 		return "-"

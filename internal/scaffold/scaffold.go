@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"text/template"
+
+	"github.com/seedbed-sim/seedbed/internal/collect"
 )
 
 // Options say where and what to scaffold. With neither Program nor Model, the contents of Dir decide.
@@ -158,11 +160,7 @@ func toPattern(dir string) string {
 }
 
 func listPaths(programs []*program) string {
-	var paths []string
-	for _, p := range programs {
-		paths = append(paths, p.Path)
-	}
-	return strings.Join(paths, ", ")
+	return collect.Join(programs, ", ", func(p *program) string { return p.Path })
 }
 
 func runGo(dir string, args ...string) (stdout string, err error) {

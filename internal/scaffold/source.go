@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/collect"
 )
 
 // source is the syntax of a program's own packages. Names are matched without regard to scope or package, which also follows
@@ -173,10 +175,7 @@ func (s *source) evaluateCall(call *ast.CallExpr, visiting []string) value {
 	if name, defaultValue, ok := splitFlagCall(call); ok {
 		return value{s.evaluate(defaultValue, visiting...).text, name}
 	}
-	var args []string
-	for _, arg := range call.Args {
-		args = append(args, s.evaluate(arg, visiting...).text)
-	}
+	args := collect.Map(call.Args, func(arg ast.Expr) string { return s.evaluate(arg, visiting...).text })
 	switch name := nameOf(call.Fun); {
 	case name == "JoinHostPort" || name == "Itoa":
 		return value{text: strings.Join(args, ":")}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/collect"
 )
 
 // Ranges is a set of seeds, in ascending order whatever the order in which it was written: ranges are disjoint, do not
@@ -61,11 +63,7 @@ func (rs Ranges) Len() uint64 {
 
 // String is the set in the form that Parse reads.
 func (rs Ranges) String() string {
-	parts := make([]string, len(rs))
-	for i, r := range rs {
-		parts[i] = r.String()
-	}
-	return strings.Join(parts, ",")
+	return collect.Join(rs, ",", Range.String)
 }
 
 func (r Range) String() string {

@@ -140,18 +140,12 @@ func withRare(s *harness.Scenario) *harness.Scenario {
 			case HandsOver:
 				heir = f.To
 			case replicated.BecameLeader:
-				if s.Node == heir {
-					handed.Hold()
-				}
+				handed.HoldIf(s.Node == heir)
 				heir = sim.Nobody
 			case replicated.InstalledSnapshot:
-				if !booting {
-					sent.Hold()
-				}
+				sent.HoldIf(!booting)
 			case replicated.ReadServed:
-				if !memberAt(r, s.Node).Leads() {
-					follower.Hold()
-				}
+				follower.HoldIf(!memberAt(r, s.Node).Leads())
 			}
 			_, booting = s.Payload.(replicated.Recovered)
 		})

@@ -94,11 +94,7 @@ func buildArithmetic(r *harness.Run, mode arithmetic.Mode) {
 
 	agree := r.Checks.Always("replicas agree on each number")
 	var numbers []uint64 // numbers[n]: what the first replica that got there had
-	r.World.Watch(func(s *sim.Step) {
-		f, ok := s.Payload.(arithmetic.Applied)
-		if !ok {
-			return
-		}
+	sim.On(r.World, func(s *sim.Step, f arithmetic.Applied) {
 		if f.N > len(numbers) {
 			numbers = append(numbers, f.Value)
 			r.Contents.Add("numbers", 1)

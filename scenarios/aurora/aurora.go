@@ -76,7 +76,7 @@ func newScenario(name, doc string, bend func(v *aurora.Volume)) *harness.Scenari
 			if p.Nodes != nodes {
 				return fmt.Errorf("nodes: a volume needs %d (three zones, each with three storage nodes and an instance), not %d", nodes, p.Nodes)
 			}
-			return cmp.Or(checkArgs(p, "estrange", 1, 60_000), checkArgs(p, "limit", minLimit, 60_000))
+			return cmp.Or(kit.CheckArgs(p, "estrange", 1, 60_000), kit.CheckArgs(p, "limit", minLimit, 60_000))
 		},
 		Build:  func(r *harness.Run) { buildCluster(r, bend) },
 		Judge:  checkFinalState,
@@ -85,14 +85,6 @@ func newScenario(name, doc string, bend func(v *aurora.Volume)) *harness.Scenari
 			{Count: "ok", Least: 60}, {Count: "clients", Least: 3}, {Count: "recoveries", Least: 2}, {Count: "virtual ms", Least: 30_000},
 		},
 	}
-}
-
-// checkArgs requires that the argument of each operation of a kind is a number in a range.
-func checkArgs(p nemesis.Plan, kind string, least, most int) error {
-	return harness.ArgsAre(p, fmt.Sprintf("a number from %d to %d", least, most), func(op nemesis.Op) bool {
-		n, err := strconv.Atoi(op.Arg)
-		return op.Kind != kind || err == nil && least <= n && n <= most
-	})
 }
 
 func newSpace(name string) nemesis.Space {

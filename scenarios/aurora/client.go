@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/aurora"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -87,13 +88,8 @@ func (c *client) writeKey(input any, key, value string, end time.Duration) bool 
 
 // tailProgress is the progress of clients in the quiet tail: each of them tries until it has what it wants.
 func tailProgress(r *harness.Run, idle func() bool) harness.Progress {
-	answers := func() (n uint64) {
-		for _, op := range r.World.History() {
-			if op.Invoked >= r.QuietFrom() && op.Outcome == sim.OK {
-				n++
-			}
-		}
-		return n
+	answers := func() uint64 {
+		return uint64(collect.Count(r.World.History(), func(op *sim.Op) bool { return op.Invoked >= r.QuietFrom() && op.Outcome == sim.OK }))
 	}
 	return harness.Progress{
 		Budget:  30 * time.Second, // several recoveries, of which each may interrupt the one before

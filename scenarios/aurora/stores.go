@@ -55,9 +55,7 @@ func (s *stores) checkFence(id sim.NodeID, epoch uint64) {
 	case epoch < node.epoch:
 		s.fences.Violatef("%v answers the writer of epoch %d after the writer of epoch %d", id, epoch, node.epoch)
 	case epoch > node.epoch:
-		if node.epoch > 0 {
-			s.fences.Hold()
-		}
+		s.fences.HoldIf(node.epoch > 0)
 		node.epoch = epoch
 	}
 }
@@ -99,9 +97,7 @@ func (s *stores) checkKept(id sim.NodeID, group int, has []*aurora.Record) {
 			return
 		}
 	}
-	if len(acknowledged) > 0 {
-		s.keeps.Hold()
-	}
+	s.keeps.HoldIf(len(acknowledged) > 0)
 }
 
 // contains reports whether a segment has a record exactly as its writer sent it.

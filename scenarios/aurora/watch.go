@@ -72,16 +72,12 @@ func watchVolume(r *harness.Run, v aurora.Volume) *watch {
 		case aurora.Filled:
 			gossip.Hold()
 		case aurora.Truncated:
-			if f.Dropped > 0 {
-				dropped.Hold()
-			}
+			dropped.HoldIf(f.Dropped > 0)
 			if recovering {
 				r.SetRole("heir", successor)
 			}
 		case aurora.Recovering:
-			if recovering {
-				interrupted.Hold()
-			}
+			interrupted.HoldIf(recovering)
 			recovering, successor = true, s.Node
 		case aurora.Recovered:
 			recovering = false
@@ -105,9 +101,7 @@ func watchVolume(r *harness.Run, v aurora.Volume) *watch {
 			replaced.Hold()
 			out = append(out, f.Node)
 		case aurora.Suspected:
-			if slices.Contains(out, f.For) {
-				again.Hold()
-			}
+			again.HoldIf(slices.Contains(out, f.For))
 		}
 	})
 	return w
@@ -150,12 +144,8 @@ func (w *watch) recordRecovery(h *aurora.History) {
 		w.unseen.Violatef("the writer of epoch %d has truncated record %d, which a client has read", h.Epoch, w.seen[i])
 		return
 	}
-	if len(w.acked) > 0 {
-		w.stays.Hold()
-	}
-	if len(w.seen) > 0 {
-		w.unseen.Hold()
-	}
+	w.stays.HoldIf(len(w.acked) > 0)
+	w.unseen.HoldIf(len(w.seen) > 0)
 }
 
 func (w *watch) checkAck(f aurora.Acknowledged) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/aurora"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -137,20 +138,11 @@ func (g *groupState) recountAcks(quorum int) {
 // hasQuorum reports whether the answers of a quorum of each member set satisfy a condition.
 func (g *groupState) hasQuorum(quorum int, satisfies func(a aurora.Ack) bool) bool {
 	for _, set := range g.members.Sets {
-		if countNodes(set, func(id sim.NodeID) bool { return satisfies(g.acks[id]) }) < quorum {
+		if collect.Count(set, func(id sim.NodeID) bool { return satisfies(g.acks[id]) }) < quorum {
 			return false
 		}
 	}
 	return true
-}
-
-func countNodes(set []sim.NodeID, counts func(id sim.NodeID) bool) (n int) {
-	for _, id := range set {
-		if counts(id) {
-			n++
-		}
-	}
-	return n
 }
 
 func (w *writers) onSend(p *sim.Packet) {
@@ -216,7 +208,7 @@ func (w *writers) checkReplacement(m *aurora.Regroup) {
 	g := t.groups[m.Group]
 	for _, set := range m.Next.Sets {
 		for _, zone := range w.volume.Zones {
-			if n := countNodes(zone, func(id sim.NodeID) bool { return slices.Contains(set, id) }); n != len(set)/zoneCount {
+			if n := collect.Count(zone, func(id sim.NodeID) bool { return slices.Contains(set, id) }); n != len(set)/zoneCount {
 				w.replacement.Violatef("epoch %d proposes %v for group %d, with %d nodes of zone %v", m.Epoch, set, m.Group, n, zone)
 			}
 		}
@@ -237,7 +229,7 @@ func (w *writers) checkReplacement(m *aurora.Regroup) {
 func (w *writers) checkRecovery(t *term) {
 	for number, g := range t.groups {
 		set := g.members.Sets[0]
-		heard := countNodes(set, func(id sim.NodeID) bool { return slices.Contains(t.opened, id) })
+		heard := collect.Count(set, func(id sim.NodeID) bool { return slices.Contains(t.opened, id) })
 		w.recovery.Check(heard >= w.volume.ReadQuorum, func() string {
 			return fmt.Sprintf("recovery in epoch %d heard from %v: %d of the nodes %v of group %d, but a read quorum is %d",
 				t.epoch, t.opened, heard, set, number, w.volume.ReadQuorum)

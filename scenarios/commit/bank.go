@@ -28,10 +28,7 @@ func validatePlan(p nemesis.Plan) error {
 	if p.Nodes < 2 {
 		return errors.New("nodes: a coordinator and at least one participant are required")
 	}
-	return harness.ArgsAre(p, "an amount from 1 to 1000", func(op nemesis.Op) bool {
-		n, err := strconv.Atoi(op.Arg)
-		return op.Kind == "total" || err == nil && 1 <= n && n <= 1000
-	})
+	return harness.ArgsAre(p, "an amount from 1 to 1000", func(op nemesis.Op) bool { return op.Kind == "total" || kit.IsNumber(op.Arg, 1, 1000) })
 }
 
 // teller is what a client asks for transactions.
@@ -76,9 +73,7 @@ func (b *bank) addClients(open func(p *sim.Proc, number int) teller) {
 			b.runOp(p, t, op, fmt.Sprintf("c%d.%d", number, len(ops)+i+1), sim.Forever)
 		}
 	})
-	tail := r.TailOps(idle)
-	tail.Budget = b.limits.Budget
-	r.Liveness("operations in the quiet tail succeed", tail)
+	tail := kit.AwaitTail(r, idle, b.limits.Budget)
 	r.Liveness("no transaction stays open", harness.Progress{
 		Budget: b.limits.Budget,
 		Await: func() (progress uint64, done bool) {

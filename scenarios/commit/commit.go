@@ -110,11 +110,7 @@ func countCoordinators(p nemesis.Plan) int { return max(1, p.Nodes/3-p.Nodes/6) 
 func buildTwoPhase(r *harness.Run, alone time.Duration) {
 	b := newBank(r)
 	presumed := r.Checks.Sometimes("an abort was presumed")
-	r.World.Watch(func(s *sim.Step) {
-		if _, ok := s.Payload.(commit.Presumed); ok {
-			presumed.Hold()
-		}
-	})
+	sim.On(r.World, func(*sim.Step, commit.Presumed) { presumed.Hold() })
 	c := commit.Config{Answer: b.limits.Retry, Alone: alone * b.limits.Retry}
 	b.addNodes(func() sim.Node { return commit.NewCoordinator(c) }, func() sim.Node { return commit.NewParty(c) })
 	if ballots := watchBallots(r); alone == 0 { // a party that decides by itself breaks its promise on purpose

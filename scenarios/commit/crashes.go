@@ -26,22 +26,16 @@ func (w *watch) watchCrashes() {
 		case commit.Promised:
 			r.SetRole("coordinator", f.Tx.Coordinator())
 		case commit.Doubts:
-			if !r.World.Up(f.Tx.Coordinator()) {
-				waited.Hold()
-			}
+			waited.HoldIf(!r.World.Up(f.Tx.Coordinator()))
 		case commit.Resumed:
-			if w.leftInDoubt(s.Node) {
-				dead.Hold()
-			}
+			dead.HoldIf(w.leftInDoubt(s.Node))
 		case commit.Recovered:
 			entries := w.checkRecovery(s.Node.String(), f)
 			if f.Entries != entries {
 				outlasts.Violatef("%v has %d entries after a crash, but had %d before", s.Node, f.Entries, entries)
 			}
 			outlasts.HoldFor(entries)
-			if len(f.Doubts) > 0 {
-				recovered.Hold()
-			}
+			recovered.HoldIf(len(f.Doubts) > 0)
 		}
 	})
 }
@@ -119,9 +113,7 @@ func (w *watch) watchSuccessors(longest time.Duration) {
 		ends.Check(r.World.Now().Sub(began) <= longest, func() string {
 			return fmt.Sprintf("%v was in doubt about %v for %v; the limit is %v", id, tx, r.World.Now().Sub(began), longest)
 		})
-		if !r.World.Up(tx.Coordinator()) {
-			without.Hold()
-		}
+		without.HoldIf(!r.World.Up(tx.Coordinator()))
 	}
 	r.World.Watch(func(s *sim.Step) {
 		switch f := s.Payload.(type) {

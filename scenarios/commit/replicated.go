@@ -86,9 +86,7 @@ func buildReplicated(r *harness.Run) {
 			return
 		}
 		r.SetRole("coordinator", s.Node)
-		if b.open() > 0 {
-			replaced.Hold()
-		}
+		replaced.HoldIf(b.open() > 0)
 	})
 	r.AddServers(func(id sim.NodeID) sim.Node { return commit.NewSite(id, c) })
 	b.contents = func(account string) []commit.Entry {

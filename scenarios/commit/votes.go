@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/commit"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -89,11 +90,7 @@ func (b *ballots) ballot(tx commit.Tx) *ballot {
 }
 
 func (b *ballots) party(tx commit.Tx, id sim.NodeID) *participant {
-	parties := b.ballot(tx).parties
-	if parties[id] == nil {
-		parties[id] = new(participant)
-	}
-	return parties[id]
+	return collect.Entry(b.ballot(tx).parties, id)
 }
 
 // findParties lists the parties of a transaction that match.

@@ -7,6 +7,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/journal"
 	"github.com/seedbed-sim/seedbed/models/replicated"
@@ -147,9 +148,7 @@ func (a *acceptors) checkBallot(id sim.NodeID, ballot uint64) {
 		a.keeps.Violatef("%v takes part in ballot %d after promising ballot %d", id, ballot, promised)
 		return
 	}
-	if a.by[id].promised > 0 {
-		a.keeps.Hold()
-	}
+	a.keeps.HoldIf(a.by[id].promised > 0)
 	a.by[id].promised = ballot
 }
 
@@ -312,12 +311,7 @@ func (a *acceptors) councilAfter(index uint64) *council {
 
 // isQuorum reports whether these are as many voters as it takes, or a majority.
 func (c *council) isQuorum(of []disk, size int) bool {
-	n := 0
-	for _, d := range c.disks {
-		if slices.Contains(of, d) {
-			n++
-		}
-	}
+	n := collect.Count(c.disks, func(d disk) bool { return slices.Contains(of, d) })
 	return n >= size && (size > 0 || n > len(c.disks)/2)
 }
 
@@ -339,9 +333,7 @@ func (a *acceptors) checkConfiguration(id sim.NodeID, now replicated.Members) {
 		a.agree.Violatef("%v believes that the configuration after slot %d is %v, but it is %v", id, by.applied, now, known.Members)
 		return
 	}
-	if by.applied > 0 {
-		a.agree.Hold()
-	}
+	a.agree.HoldIf(by.applied > 0)
 }
 
 func (a *acceptors) addCouncil(since uint64, now replicated.Members, told replicated.Replacing) {

@@ -51,11 +51,7 @@ func newDecreeScenario(name, doc string, proposers int, pause func(env sim.Env) 
 func watchDecree(r *harness.Run) {
 	one := r.Checks.Always("one value is decided")
 	decided := ""
-	r.World.Watch(func(s *sim.Step) {
-		f, ok := s.Payload.(paxos.Decided)
-		if !ok {
-			return
-		}
+	sim.On(r.World, func(s *sim.Step, f paxos.Decided) {
 		if decided != "" && f.Value != decided {
 			one.Violatef("%v decides %s, but %s was already decided", s.Node, f.Value, decided)
 			return

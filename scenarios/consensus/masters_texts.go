@@ -8,6 +8,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/masters"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
@@ -139,10 +140,7 @@ func (g *registers) checkValue(at sim.NodeID, k masters.Kept[masters.Register]) 
 // runOp writes, and looks at what is there then. That comes before the client's next write.
 func (g *registers) runOp(c *masterClient[masters.Register], op nemesis.Op) {
 	master, client := place{c.anyMaster(), op.Key}, place{c.ID(), op.Key}
-	if g.knows[client] == nil {
-		g.knows[client] = new(big.Int)
-	}
-	g.recordWrite(op.Value, g.knows[client])
+	g.recordWrite(op.Value, collect.Entry(g.knows, client))
 	call := c.Op(op)
 	found, ok := c.sendRequest(master.node, op.Key, masters.Overwrite{Text: op.Value})
 	if !ok {
@@ -220,13 +218,9 @@ func (g *siblings) checkValue(at sim.NodeID, k masters.Kept[masters.Siblings]) {
 		g.stays.Violatef("%v had %s in %s, but now has only %s", at, g.formatSet(lost), k.Key, g.formatSet(now))
 		return
 	}
-	if g.had[master].Sign() > 0 {
-		g.stays.Hold()
-	}
+	g.stays.HoldIf(g.had[master].Sign() > 0)
 	g.had[master] = all
-	if len(k.Value.Versions) > 1 {
-		g.came.Hold()
-	}
+	g.came.HoldIf(len(k.Value.Versions) > 1)
 	if len(k.Value.Versions) > 2 {
 		g.many()
 	}
@@ -265,7 +259,5 @@ func (g *siblings) runOp(c *masterClient[masters.Siblings], op nemesis.Op) {
 	g.stays.Check(g.had[master].Bit(g.number[op.Value]) == 1, func() string {
 		return fmt.Sprintf("%v acknowledged %s in %s, but does not have it", master.node, op.Value, op.Key)
 	})
-	if len(found.Versions) > 1 {
-		g.merged.Hold()
-	}
+	g.merged.HoldIf(len(found.Versions) > 1)
 }

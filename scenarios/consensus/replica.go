@@ -52,9 +52,7 @@ func watchCopies(r *harness.Run) {
 				stands.Violatef("%v is in epoch %d after having been in epoch %d", s.Node, f.Term, epochs[s.Node])
 				return
 			}
-			if epochs[s.Node] > 0 {
-				stands.Hold()
-			}
+			stands.HoldIf(epochs[s.Node] > 0)
 			epochs[s.Node] = f.Term
 		}
 		next, ok := s.Payload.(replica.Configuration)
@@ -143,9 +141,7 @@ func watchWrites(r *harness.Run) {
 				stay.Violatef("%v is primary of epoch %d without entry %d of epoch %d", s.Node, f.Term, latest.Index, latest.Term)
 				return
 			}
-			if latest.Index > 0 {
-				stay.Hold()
-			}
+			stay.HoldIf(latest.Index > 0)
 		case replicated.Committed:
 			if !r.World.Node(s.Node).(*replicated.Server).Member().Leads() {
 				return

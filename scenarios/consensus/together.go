@@ -8,6 +8,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -46,10 +47,7 @@ func buildTogether(r *harness.Run) {
 	limits := group.LimitsOf(r.Plan)
 	o := group.Draw(r, limits)
 	all := comparableProtocols()
-	groups := make([]*group.Group, len(all))
-	for i, p := range all {
-		groups[i] = group.Inside(r, p.Members)
-	}
+	groups := collect.Map(all, func(p Protocol) *group.Group { return group.Inside(r, p.Members) })
 	r.AddServers(func(id sim.NodeID) sim.Node {
 		server := make(parts, len(all))
 		for i, p := range all {
@@ -168,9 +166,7 @@ func compareAnswers(r *harness.Run) {
 		case other == nil:
 			first[at] = op
 		case !strings.HasPrefix(key, ownKey):
-			if op.Outcome != other.Outcome {
-				apart.Hold()
-			}
+			apart.HoldIf(op.Outcome != other.Outcome)
 		case op.Outcome != other.Outcome || op.Output != other.Output:
 			same.Violatef("%v of %v ended as %v %v, but %v as %v %v", op.Input, r.Name(op.Client), op.Outcome, op.Output, other.Input, other.Outcome, other.Output)
 			return

@@ -57,12 +57,8 @@ func watchViews(r *harness.Run) {
 		case last < begins[log]:
 			whole.Violatef("%v has a log of view %d with %d entries, but the view began with %d", id, log, last, begins[log])
 		default:
-			if promised[id] > 0 {
-				keeps.Hold()
-			}
-			if begins[log] > 0 {
-				whole.Hold()
-			}
+			keeps.HoldIf(promised[id] > 0)
+			whole.HoldIf(begins[log] > 0)
 		}
 	}
 	r.World.Watch(func(s *sim.Step) {
@@ -87,9 +83,7 @@ func watchViews(r *harness.Run) {
 				promised[s.Node] = 0 // nobody owes what its disk has lost
 			}
 		case replicated.Committed:
-			if f.Term < f.In {
-				taken.Hold()
-			}
+			taken.HoldIf(f.Term < f.In)
 		case vr.GotState:
 			transferred.Hold()
 		}

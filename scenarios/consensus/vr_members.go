@@ -109,15 +109,11 @@ func watchEpochs(r *harness.Run) {
 		case replicated.BecameFollower:
 			e.checkEpochStart(s.Node, vr.EpochOf(f.Term))
 		case replicated.BecameLeader:
-			if now := reseatedAt(e.run, s.Node).Members(); len(now.Outgoing) > 0 {
-				met.Hold()
-			}
+			met.HoldIf(len(reseatedAt(r, s.Node).Members().Outgoing) > 0)
 		case vr.GotState:
 			to, from := reseatedAt(r, s.Node), reseatedAt(r, f.From)
 			now, next := to.Members(), from.Members()
-			if next.Include(s.Node) && !now.Include(s.Node) {
-				fresh.Hold()
-			}
+			fresh.HoldIf(next.Include(s.Node) && !now.Include(s.Node))
 			if vr.EpochOf(to.Term()) < vr.EpochOf(from.Term()) && slices.Contains(next.Voters, s.Node) && !slices.Contains(next.Voters, f.From) {
 				old.Hold()
 			}
@@ -131,9 +127,7 @@ func (e *epochs) checkAppend(id sim.NodeID, entry *replicated.Entry) {
 		e.last.Violatef("%v has entry %d of epoch %d after that epoch's last entry", id, entry.Index, epoch)
 		return
 	}
-	if e.ended[id] > 0 {
-		e.last.Hold()
-	}
+	e.last.HoldIf(e.ended[id] > 0)
 	e.ended[id] = 0
 	if entry.ChangesSeats() {
 		e.ended[id] = epoch + 1
@@ -149,9 +143,7 @@ func (e *epochs) checkConfiguration(id sim.NodeID, f replicated.Regrouped) {
 		e.one.Violatef("%v believes that the configuration of epoch %d is %s, but another replica believed it to be %s", id, epoch, group, e.groups[epoch])
 		return
 	}
-	if epoch > 0 {
-		e.one.Hold()
-	}
+	e.one.HoldIf(epoch > 0)
 }
 
 // laggingVoters lists the replicas that take themselves for voters of an epoch that is over.

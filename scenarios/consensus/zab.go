@@ -104,9 +104,7 @@ func watchPrimaries(r *harness.Run) {
 		case replicated.Appended:
 			appended(s.Node, f)
 		case replicated.Committed:
-			if f.Term < f.In {
-				taken.Hold()
-			}
+			taken.HoldIf(f.Term < f.In)
 		case replicated.Applied:
 			m.applied = f.Index
 		}

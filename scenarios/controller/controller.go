@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/models/controller"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -76,10 +77,7 @@ func validatePlan(p nemesis.Plan) error {
 		}
 		programs[op.Value] = true
 	}
-	return harness.ArgsAre(p, "a number from 0 to 100", func(op nemesis.Op) bool {
-		n, err := strconv.Atoi(op.Arg)
-		return op.Kind != "scale" || err == nil && 0 <= n && n <= 100
-	})
+	return kit.CheckArgs(p, "scale", 0, 100)
 }
 
 func newSpace(name string) nemesis.Space {

@@ -168,9 +168,7 @@ func (l *ledger) checkView(node sim.NodeID, version controller.Version, objects 
 			return
 		}
 	}
-	if len(objects) > 0 {
-		l.views.Hold()
-	}
+	l.views.HoldIf(len(objects) > 0)
 }
 
 // checkNews checks that a watch delivers every change of the range that it claims.

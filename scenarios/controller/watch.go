@@ -117,13 +117,9 @@ func watchServices(r *harness.Run, c cluster, standard bool) *watch {
 			refused.Hold()
 		case controller.Listed:
 			w.ledger.checkForward(s.Node, f.From, f.To)
-			if f.From > 0 && f.To > f.From && slices.Contains(c.managers, s.Node) {
-				unseen.Hold()
-			}
+			unseen.HoldIf(f.From > 0 && f.To > f.From && slices.Contains(c.managers, s.Node))
 		case controller.Leads:
-			if w.store().Objects().Version > f.Seen+20 {
-				old.Hold()
-			}
+			old.HoldIf(w.store().Objects().Version > f.Seen+20)
 			w.leader = s.Node
 			r.SetRole("controller", s.Node)
 		}

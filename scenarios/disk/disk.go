@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -170,8 +171,7 @@ func journalFits(p nemesis.Plan) error {
 		}
 	}
 	return harness.ArgsAre(p, fmt.Sprintf("a number from 0 to %d", longestRecord), func(op nemesis.Op) bool {
-		n, err := strconv.Atoi(op.Arg)
-		return op.Arg == "" || err == nil && 0 <= n && n <= longestRecord
+		return op.Arg == "" || kit.IsNumber(op.Arg, 0, longestRecord)
 	})
 }
 
@@ -238,9 +238,7 @@ func buildWALJournal(r *harness.Run) {
 		errorMissing: r.Checks.Sometimes("a log was reported missing"),
 	}
 	sim.On(r.World, func(_ *sim.Step, f JournalOpened) {
-		if f.TornBytes > 0 {
-			torn.Hold()
-		}
+		torn.HoldIf(f.TornBytes > 0)
 	})
 	sim.On(r.World, func(_ *sim.Step, f JournalFailed) {
 		if p := sorts[f.Sort]; p != nil {
@@ -420,10 +418,7 @@ func (c *journalCheck) read(now uint64, f JournalSaw, lo, hi uint64) {
 
 // keep says that a record must be at this index from now on, as must the one that is known to be there already.
 func (c *journalCheck) keep(now, index uint64, rec string) {
-	for uint64(len(c.records)) <= index {
-		c.records = append(c.records, knownRecord{})
-	}
-	switch k := &c.records[index]; {
+	switch k := collect.Slot(&c.records, int(index)); {
 	case k.since == 0:
 		*k = knownRecord{rec, now}
 		c.written[rec] = written{index: index}

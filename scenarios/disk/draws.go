@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -63,11 +64,6 @@ func anIndex(_ nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
 
 // aLateIndex is one that may be in the later half.
 func aLateIndex(_ nemesis.Op, earlier []nemesis.Op, below func(int) int) string {
-	n := 0
-	for _, op := range earlier {
-		if op.Kind == "append" || op.Kind == "post" {
-			n++
-		}
-	}
+	n := collect.Count(earlier, func(op nemesis.Op) bool { return op.Kind == "append" || op.Kind == "post" })
 	return strconv.Itoa(1 + n/2 + below(n/2+1))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/durable"
 )
 
@@ -46,12 +47,7 @@ func newBooks(set *checkers.Set, judged ...string) *books {
 }
 
 func (b *books) payment(id string) *payment {
-	p := b.payments[id]
-	if p == nil {
-		p = new(payment)
-		b.payments[id] = p
-	}
-	return p
+	return collect.Entry(b.payments, id)
 }
 
 // recordCharge takes in that a payment has taken money from its account, or given it back.

@@ -105,9 +105,7 @@ func (j *journals) watchStep(s *sim.Step) {
 		}
 	case durable.Replayed:
 		j.path.Hold()
-		if f.Steps > 10 {
-			j.long.Hold()
-		}
+		j.long.HoldIf(f.Steps > 10)
 	case durable.Mismatched:
 		j.path.Violatef("step %d of %s was %s, but is now %s", f.Index, f.ID, f.Was, f.Want)
 	case durable.Outdated:
@@ -128,9 +126,7 @@ func (j *journals) isFirstReport(s *sim.Step, f durable.Placed) bool {
 	case at > len(*told):
 		j.same.Violatef("%s emits %v as the next fact after %d facts", s.Node, f, len(*told))
 	default:
-		if s.Incarnation > 1 {
-			j.again.Hold()
-		}
+		j.again.HoldIf(s.Incarnation > 1)
 		j.same.Check((*told)[at-1] == f, func() string { return fmt.Sprintf("%s has %v, but had %v", s.Node, f, (*told)[at-1]) })
 	}
 	return false
@@ -152,9 +148,7 @@ func (j *journals) applyFact(s *sim.Step, f durable.Placed) {
 	case durable.Journaled:
 		j.checkStep(&f)
 	case durable.StepRefused:
-		if f.Epoch < f.Latest {
-			j.fenced.Hold()
-		}
+		j.fenced.HoldIf(f.Epoch < f.Latest)
 	case durable.Suspends:
 		j.suspended[f.Promise] = wait{s.At, f.For, s.Node, s.Incarnation}
 	case durable.Completed:
@@ -271,9 +265,7 @@ func (j *journals) checkCompletion(s *sim.Step, f *durable.Completed) {
 		j.unheard()
 	}
 	if f.Timer && waits {
-		if s.Node == w.node && s.Incarnation > w.incarnation {
-			j.afterCrash.Hold()
-		}
+		j.afterCrash.HoldIf(s.Node == w.node && s.Incarnation > w.incarnation)
 		took := s.At.Sub(w.at)
 		gained := time.Duration(took.Microseconds()*j.fast.Microseconds()/1e6+1) * time.Microsecond
 		j.early.Check(took+gained >= w.least, func() string {

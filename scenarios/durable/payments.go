@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -51,10 +52,7 @@ func oneLog(name, doc string, choose func(s *durable.Payments)) *harness.Scenari
 }
 
 func validateAmounts(p nemesis.Plan) error {
-	return harness.ArgsAre(p, "an amount of 1 or more", func(op nemesis.Op) bool {
-		n, err := strconv.Atoi(op.Arg)
-		return err == nil && n > 0
-	})
+	return harness.ArgsAre(p, "an amount of 1 or more", func(op nemesis.Op) bool { return kit.IsNumber(op.Arg, 1, math.MaxInt) })
 }
 
 var accounts = []string{"a", "b", "c", "d", "e", "f"}
@@ -101,11 +99,7 @@ func (k *payments) watchPayments() {
 			k.books.recordDecision(f.ID, f.Input)
 		}
 	}
-	k.run.World.Watch(func(s *sim.Step) {
-		if f, ok := s.Payload.(durable.Noticed); ok {
-			k.books.recordNotice(f.Payment)
-		}
-	})
+	sim.On(k.run.World, func(_ *sim.Step, f durable.Noticed) { k.books.recordNotice(f.Payment) })
 }
 
 func (k *payments) runClient(p *sim.Proc, number int, ops []nemesis.Op) {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/durable"
 )
 
@@ -41,11 +42,7 @@ func (t *transfers) applyStep(f *durable.Journaled, handler, old string) {
 		return
 	}
 	order, _ := durable.ParseOrder(t.of.journals.invocations[f.ID].input) // orderOf has made it
-	p := t.open[f.ID]
-	if p == nil {
-		p = new(transfer)
-		t.open[f.ID] = p
-	}
+	p := collect.Entry(t.open, f.ID)
 	switch model := &t.of.model; {
 	case f.Kind == durable.Run && f.Name == "fraud check":
 		p.obstacle = p.obstacle || f.Value == "fraud"

@@ -115,16 +115,12 @@ func (w *watcher) watchRepairs() {
 			if !ring.Owns(s.Node, ring.Partition(f.Key)) {
 				foreign()
 			}
-			if moving != nil && !slices.Equal(ring.OwnersOf(f.Key), latest.OwnersOf(f.Key)) {
-				moving.Hold()
-			}
+			moving.HoldIf(moving != nil && !slices.Equal(ring.OwnersOf(f.Key), latest.OwnersOf(f.Key)))
 		case dynamo.Kept:
 			if p := why[f.Why]; p != nil {
 				p.Hold()
 			}
-			if len(f.Object.Versions) > 1 {
-				siblings.Hold()
-			}
+			siblings.HoldIf(len(f.Object.Versions) > 1)
 		case dynamo.Dropped:
 			handed.Hold()
 		case dynamo.Turned:

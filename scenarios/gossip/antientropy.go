@@ -133,9 +133,7 @@ func watchAntiEntropy(r *harness.Run, c gossip.EntropyConfig) *entropyGroup {
 				spread.Bury(s.Node, f.Key, f.Stamp, activeSince(f.EntropyEntry))
 			} else {
 				spread.Hold(s.Node, f.Key, f.Stamp, f.Value)
-				if f.Stamp.Before(forgot[site]) {
-					back.Hold()
-				}
+				back.HoldIf(f.Stamp.Before(forgot[site]))
 			}
 			delete(forgot, site)
 			if own := f.Stamp.Site == s.Node; own && buried[site] && f.Dead {
@@ -164,9 +162,7 @@ func watchAntiEntropy(r *harness.Run, c gossip.EntropyConfig) *entropyGroup {
 		case gossip.EntropyDiffered:
 			differed.Hold()
 		case gossip.EntropyPeeled:
-			if f.Steps > 1 {
-				peeled.Hold()
-			}
+			peeled.HoldIf(f.Steps > 1)
 		case gossip.EntropySkipped:
 			skipped.Hold()
 		}

@@ -125,9 +125,7 @@ func (s *entropySite) hasWhatItTells(to sim.NodeID, entries []gossip.EntropyEntr
 			return
 		}
 	}
-	if len(entries) > 0 {
-		s.group.tells.Hold()
-	}
+	s.group.tells.HoldIf(len(entries) > 0)
 }
 
 // Timeout is part of sim.Node: a period is over.
@@ -169,9 +167,7 @@ func (s *entropySite) hasWhatItTold() {
 			s.group.told.Violatef("%v has %v for %s instead of %v, which it reported", s.id, stampText(e.Stamp, since, ok), key, stampText(told, toldSince, known))
 			return
 		}
-		if ok {
-			s.group.told.Hold()
-		}
+		s.group.told.HoldIf(ok)
 	}
 }
 

@@ -61,7 +61,5 @@ func (e *ear[W]) checkSends(p *checkers.Property, due ...word[W]) {
 		p.Violatef("%v sends %v %+v, which is wrong or a duplicate", e.ID(), e.said[0].to, e.said[0].says)
 		return
 	}
-	if len(due) > 0 {
-		p.Hold()
-	}
+	p.HoldIf(len(due) > 0)
 }

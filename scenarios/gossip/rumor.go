@@ -239,9 +239,7 @@ func watchRumor(r *harness.Run, c *gossip.RumorConfig, known *interests) {
 				return
 			}
 			i := known.interestIn(me, f.ID)
-			if !f.Known && i.vain > 0 && !c.Coin {
-				warmed.Hold()
-			}
+			warmed.HoldIf(!f.Known && i.vain > 0 && !c.Coin)
 			i.countContact(f.Known)
 		case gossip.RumorPassed:
 			if c.Blind {

@@ -201,9 +201,7 @@ func (g *scuttlebutt) watch() {
 				if !r.World.Up(f.Owner) {
 					silent()
 				}
-				if f.Version > g.max[s.Node][f.Owner]+1 {
-					filled.Hold()
-				}
+				filled.HoldIf(f.Version > g.max[s.Node][f.Owner]+1)
 			}
 			g.spread.Hold(s.Node, name, scuttleVersion{f.Owner, f.Version}, f.Value)
 			g.staleness.Know(s.Node, name, f.Version)
@@ -248,9 +246,7 @@ func (g *scuttlebutt) knows(site, owner sim.NodeID, upTo uint64) {
 				site, owner, upTo, has, key, owner, current)
 			return
 		}
-		if 0 < current && current <= upTo {
-			g.whole.Hold()
-		}
+		g.whole.HoldIf(0 < current && current <= upTo)
 	}
 }
 

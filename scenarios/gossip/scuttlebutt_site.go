@@ -157,9 +157,7 @@ func (s *scuttleSite) hasKept() {
 			s.group.sites.keeps.Violatef("%v restarted with version %d of its key %d, but had announced %d", s.id, has, key, version)
 			return
 		}
-		if version > 0 {
-			s.group.sites.keeps.Hold()
-		}
+		s.group.sites.keeps.HoldIf(version > 0)
 	}
 }
 

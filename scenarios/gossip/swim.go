@@ -204,9 +204,8 @@ func watchSwim(r *harness.Run, c gossip.SwimConfig) *swimWatch {
 		case gossip.SwimRefuted:
 			check.Incarnation(s.Node, f.Incarnation)
 			r.Contents.Add("refutations", 1)
-			if refuted.Hold(); f.Was == gossip.SwimDead {
-				refutedDeath.Hold()
-			}
+			refuted.Hold()
+			refutedDeath.HoldIf(f.Was == gossip.SwimDead)
 			r.SetRole("refuter", s.Node)
 		case gossip.SwimJoined:
 			joined.Hold()

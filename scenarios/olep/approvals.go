@@ -53,18 +53,12 @@ func (k *payments) watchApprovals() *approvals {
 			a.hold(f)
 		case olep.PaymentSigned:
 			k.counts(f.ID)
-			if !f.Yes {
-				refused.Hold()
-			}
+			refused.HoldIf(!f.Yes)
 			a.sign(f)
 		case olep.PaymentDecided:
-			if !f.Approved && a.held[f.ID] > 0 {
-				back.Hold()
-			}
+			back.HoldIf(!f.Approved && a.held[f.ID] > 0)
 			a.decide(f)
-			if f.Approved && len(k.asked[f.ID].By) == 3 {
-				three.Hold()
-			}
+			three.HoldIf(f.Approved && len(k.asked[f.ID].By) == 3)
 		case olep.PaymentPosted:
 			if !k.posted[posting{f.Account, f.LSN}] {
 				a.balances[f.Account] += f.Amount

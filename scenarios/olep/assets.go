@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -161,9 +162,7 @@ func (n *newspaper) watch() {
 		case olep.Resumed:
 			n.resumed(s.Node)
 		case olep.Shown:
-			if len(f.Pages) > 1 && strings.HasPrefix(f.Asset.Name, "image") {
-				twice.Hold()
-			}
+			twice.HoldIf(len(f.Pages) > 1 && strings.HasPrefix(f.Asset.Name, "image"))
 			r.Contents.Add("pages refreshed", int64(len(f.Pages)))
 			n.shown(s.Node, f)
 		}
@@ -222,11 +221,7 @@ func (n *newspaper) page(name string) string {
 	if len(a.Uses) == 0 {
 		return versionOf(a)
 	}
-	var inner []string
-	for _, use := range a.Uses {
-		inner = append(inner, n.page(use))
-	}
-	return fmt.Sprintf("%s[%s]", versionOf(a), strings.Join(inner, " "))
+	return fmt.Sprintf("%s[%s]", versionOf(a), collect.Join(a.Uses, " ", n.page))
 }
 
 // resumed takes in what a site has found on its disk.

@@ -187,9 +187,7 @@ func watchOlep(r *harness.Run, c choice) *logCheck {
 			if k.isFirstReport(s.Node, olep.Coordinator, machineFact{'R', f.Generation, uint64(len(f.Members)), uint64(f.Owners[0])}) {
 				r.Contents.Add("rebalances", 1)
 				k.members.recordMembers(s.At, f.Members)
-				if k.rebalanced(f) {
-					inFlight.Hold()
-				}
+				inFlight.HoldIf(k.rebalanced(f))
 			}
 		case olep.DuplicateSuppressed:
 			duplicate.Hold()

@@ -179,13 +179,11 @@ func validatePlan(p nemesis.Plan) error {
 			return true
 		case "refuse":
 			return slices.Contains(wrongs, op.Arg)
-		}
-		if op.Kind == "append" {
+		case "append":
 			_, _, ok := parseBatch(op.Arg)
 			return ok
 		}
-		n, err := strconv.Atoi(op.Arg)
-		return err == nil && 1 <= n && n <= 100_000
+		return kit.IsNumber(op.Arg, 1, 100_000)
 	})
 }
 
@@ -257,13 +255,11 @@ func drawReplicated(r *harness.Run) choice {
 	group.WatchElections(r)
 	group.WatchInside(r)
 	leaders := 0
-	r.World.Watch(func(s *sim.Step) {
-		if f, ok := s.Payload.(sim.Scoped); ok {
-			if _, ok := f.Inner.(replicated.BecameLeader); ok {
-				r.SetRole("leader", s.Node)
-				if leaders++; leaders > partitions+1 {
-					r.Contents.Add("leader changes", 1)
-				}
+	sim.On(r.World, func(s *sim.Step, f sim.Scoped) {
+		if _, ok := f.Inner.(replicated.BecameLeader); ok {
+			r.SetRole("leader", s.Node)
+			if leaders++; leaders > partitions+1 {
+				r.Contents.Add("leader changes", 1)
 			}
 		}
 	})
@@ -295,9 +291,7 @@ func buildOlep(r *harness.Run, c choice) {
 	}
 
 	budget := c.limits.Budget + 3*c.broker.Session
-	tail := r.TailOps(idle)
-	tail.Budget = budget
-	r.Liveness("operations in the quiet tail succeed", tail)
+	tail := kit.AwaitTail(r, idle, budget)
 	r.Liveness("a group processes all records", harness.Progress{
 		Budget: budget,
 		Await: func() (progress uint64, done bool) {

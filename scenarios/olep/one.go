@@ -180,9 +180,7 @@ func (k *oneLog) compare(p *sim.Proc, w *olep.Producer, key string, at int) {
 			return fmt.Sprintf("%s has %q for %s, but the log up to %d has %q", queries[view].View, a.Value, queries[view].Key, moment, want)
 		})
 	}
-	if skewed {
-		k.cured.Hold()
-	}
+	k.cured.HoldIf(skewed)
 }
 
 // ask asks a store, and checks the answer against the log.

@@ -30,10 +30,7 @@ var onPayments = &harness.Scenario{
 		if p.Nodes < 4 {
 			return fmt.Errorf("nodes: a broker, an executor, a forwarder and a statement need 4 nodes, not %d", p.Nodes)
 		}
-		return harness.ArgsAre(p, "an amount of 1 or more", func(op nemesis.Op) bool {
-			n, err := strconv.Atoi(op.Arg)
-			return err == nil && n > 0
-		})
+		return harness.ArgsAre(p, "an amount of 1 or more", func(op nemesis.Op) bool { return kit.IsNumber(op.Arg, 1, math.MaxInt) })
 	},
 	Floors: commonFloors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 1}, harness.Floor{Count: "payments decided", Least: 100}, harness.Floor{Count: "payments approved", Least: 40}, harness.Floor{Count: "payments signed for", Least: 10}),
 }

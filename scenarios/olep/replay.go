@@ -18,17 +18,15 @@ type allLogs [][]olep.Entry
 // keepLogs takes down what comes to be in the logs of a run. fresh, unless nil, is told of each record.
 func keepLogs(r *harness.Run, partitions int, fresh func(partition int, e *olep.Entry)) allLogs {
 	all := make(allLogs, partitions)
-	r.World.Watch(func(s *sim.Step) {
-		if f, ok := s.Payload.(olep.Appended); ok {
-			for i := range f.Entries {
-				e := &f.Entries[i]
-				if e.LSN != olep.LSN(len(all[f.Partition]))+1 {
-					continue // it is told again, after a boot
-				}
-				all[f.Partition] = append(all[f.Partition], *e)
-				if fresh != nil {
-					fresh(f.Partition, e)
-				}
+	sim.On(r.World, func(_ *sim.Step, f olep.Appended) {
+		for i := range f.Entries {
+			e := &f.Entries[i]
+			if e.LSN != olep.LSN(len(all[f.Partition]))+1 {
+				continue // it is told again, after a boot
+			}
+			all[f.Partition] = append(all[f.Partition], *e)
+			if fresh != nil {
+				fresh(f.Partition, e)
 			}
 		}
 	})

@@ -2,14 +2,15 @@ package olep
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -90,9 +91,7 @@ func viewClients(
 	watchHalts(r)
 	idle := r.SpawnClients(body)
 	budget := singleCopyLimits(r.Plan).Budget
-	tail := r.TailOps(idle)
-	tail.Budget = budget
-	r.Liveness("operations in the quiet tail succeed", tail)
+	tail := kit.AwaitTail(r, idle, budget)
 	r.Liveness(name, harness.Progress{
 		Budget: budget,
 		Await: func() (progress uint64, done bool) {
@@ -105,11 +104,9 @@ func viewClients(
 			return progress, done
 		},
 		Waiting: func() string {
-			var text []string
-			for _, id := range views {
-				text = append(text, fmt.Sprintf("%s waits for %d, but the log ends at %d", id, viewOf(r, id).Next(), last(id)))
-			}
-			return strings.Join(text, "; ")
+			return collect.Join(views, "; ", func(id sim.NodeID) string {
+				return fmt.Sprintf("%s waits for %d, but the log ends at %d", id, viewOf(r, id).Next(), last(id))
+			})
 		},
 	}.After(tail))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
@@ -44,10 +45,7 @@ func streamScenario(g olep.Guarantee) *harness.Scenario {
 					return fmt.Errorf("ops[%d].key: %q is not a valid user name; use a single word", i, op.Key)
 				}
 			}
-			return harness.ArgsAre(p, "a number from 1 to 16", func(op nemesis.Op) bool {
-				n, err := strconv.Atoi(op.Arg)
-				return err == nil && 1 <= n && n <= 16
-			})
+			return harness.ArgsAre(p, "a number from 1 to 16", func(op nemesis.Op) bool { return kit.IsNumber(op.Arg, 1, 16) })
 		},
 		Floors: commonFloors(harness.Floor{Count: "ok", Least: 60}, harness.Floor{Count: "planned partition", Least: 2}, harness.Floor{Count: "clicks counted", Least: 100}, harness.Floor{Count: "tables restored", Least: 3}),
 	}
@@ -162,9 +160,7 @@ func buildStreams(r *harness.Run, g olep.Guarantee) {
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) { k.client(p, client, number, ops) })
 
 	budget := singleCopyLimits(r.Plan).Budget + 3*broker.Session
-	tail := r.TailOps(idle)
-	tail.Budget = budget
-	r.Liveness("operations in the quiet tail succeed", tail)
+	tail := kit.AwaitTail(r, idle, budget)
 	r.Liveness("tasks take in all inputs", harness.Progress{
 		Budget: budget,
 		Await: func() (progress uint64, done bool) {
@@ -224,13 +220,9 @@ func (k *streams) watch() {
 		case olep.VisitSuppressed:
 			suppressed.Hold()
 		case olep.Compacted:
-			if len(f.Dropped) > 0 {
-				compacted.Hold()
-			}
+			compacted.HoldIf(len(f.Dropped) > 0)
 		case olep.ProducerFenced:
-			if strings.HasPrefix(f.Producer, "task") {
-				fenced.Hold()
-			}
+			fenced.HoldIf(strings.HasPrefix(f.Producer, "task"))
 		}
 	})
 }
@@ -497,9 +489,5 @@ func replay(table map[string]string, entries []olep.Entry) {
 
 // tableText is a table as olep.Table prints it.
 func tableText(table map[string]string) string {
-	var text []string
-	for _, key := range slices.Sorted(maps.Keys(table)) {
-		text = append(text, key+"="+table[key])
-	}
-	return strings.Join(text, ", ")
+	return collect.Join(slices.Sorted(maps.Keys(table)), ", ", func(key string) string { return key + "=" + table[key] })
 }

@@ -458,13 +458,9 @@ func (k *transactions) judgeSkew() {
 	waited := checkers.Transactions(checkers.TxnOptions{}, k.history(true, false))
 	named := k.run.Checks.Sometimes("G-single is shown")
 	cured := k.run.Checks.Sometimes("G-single is shown by clients that wait for an LSN")
-	if waited.Find(checkers.GSingle) != nil {
-		cured.Hold()
-	}
+	cured.HoldIf(waited.Find(checkers.GSingle) != nil)
 	all := judgeIsolation(k.run, k.history(true, true), checkers.SnapshotIsolation)
-	if all.Find(checkers.GSingle) != nil {
-		named.Hold()
-	}
+	named.HoldIf(all.Find(checkers.GSingle) != nil)
 	k.same()
 }
 
@@ -474,9 +470,7 @@ func (k *transactions) judgeSplit() {
 	report := judgeIsolation(k.run, k.run.World.History(), checkers.ReadUncommitted)
 	for _, kind := range []checkers.AnomalyKind{checkers.G0, checkers.G1a, checkers.G1c, checkers.GSingle} {
 		shown := k.run.Checks.Sometimes(kind.String() + " is shown")
-		if report.Find(kind) != nil {
-			shown.Hold()
-		}
+		shown.HoldIf(report.Find(kind) != nil)
 	}
 	k.same()
 }

@@ -193,9 +193,7 @@ func buildViews(r *harness.Run) {
 
 	// A view that begins anew at last goes through all records.
 	budget := singleCopyLimits(r.Plan).Budget + time.Duration(16*len(r.Plan.Ops))*slowest/10
-	tail := r.TailOps(idle)
-	tail.Budget = budget
-	r.Liveness("operations in the quiet tail succeed", tail)
+	tail := kit.AwaitTail(r, idle, budget)
 	r.Liveness("views come to the end of the log", harness.Progress{
 		Budget: budget,
 		Await: func() (progress uint64, done bool) {
@@ -272,9 +270,7 @@ func (k *shop) watch() {
 			changes.applyRecord(&e.Record)
 		}
 		for i := range k.views {
-			if k.isRebuilt(i) {
-				written.Hold()
-			}
+			written.HoldIf(k.isRebuilt(i))
 		}
 	})
 	r.World.Watch(func(s *sim.Step) {
@@ -290,9 +286,7 @@ func (k *shop) watch() {
 			for _, lsn := range olep.Poison(k.view(i).Store()) {
 				k.views[i].reported[lsn] = true
 			}
-			if k.isRebuilt(i) {
-				middle.Hold()
-			}
+			middle.HoldIf(k.isRebuilt(i))
 		case olep.Rebuilding:
 			k.begun.Check(f.Asked == "" || !k.done[rebuilt{s.Node, f.Asked}], func() string {
 				return fmt.Sprintf("%s rebuilds a second time for request %s", s.Node, f.Asked)
@@ -305,12 +299,8 @@ func (k *shop) watch() {
 			k.views[i].gaps, k.views[i].jumped = nil, 0
 			k.views[i].goal = max(k.views[i].goal, f.Had)
 			r.Contents.Add("views made anew", 1)
-			if isWrong(f.Was) && !isWrong(f.Version) && k.views[i].kind == totalsView {
-				fixed.Hold()
-			}
-			if k.views[i].kind != totalsView && len(k.gone) > 0 {
-				compacted.Hold()
-			}
+			fixed.HoldIf(isWrong(f.Was) && !isWrong(f.Version) && k.views[i].kind == totalsView)
+			compacted.HoldIf(k.views[i].kind != totalsView && len(k.gone) > 0)
 		case olep.Rebuilt:
 			k.over.Check(f.Through >= k.views[i].goal, func() string {
 				return fmt.Sprintf("%s has %d records after rebuilding, but had %d", s.Node, f.Through, k.views[i].goal)
@@ -356,9 +346,7 @@ func (k *shop) compare(v *shopView, view *olep.View, s *olep.Store) {
 	through := view.Through()
 	lag := len(k.logs[0]) - int(through)
 	k.lag = max(k.lag, lag)
-	if lag > muchLag {
-		k.lagged.Hold()
-	}
+	k.lagged.HoldIf(lag > muchLag)
 	if v.jumped > 0 {
 		k.goesOn.Check(through+1 >= v.jumped, func() string {
 			return fmt.Sprintf("%s is at %d, but should have resumed at %d", v.id, through, v.jumped)

@@ -122,9 +122,7 @@ func (w *watcher) shedInTurn() func(s service.Served) {
 			fair.Violatef("%d requests were shed while lower-priority requests were queued", s.Unfair)
 		}
 		fair.HoldFor(int(s.Shed[service.High] + s.Shed[service.Low]))
-		if s.Shed[service.Low] > 0 {
-			low.Hold()
-		}
+		low.HoldIf(s.Shed[service.Low] > 0)
 	}
 }
 
@@ -173,8 +171,6 @@ func (w *watcher) declareCoverage() []func(s service.Served) {
 			again()
 		}
 		lost := s.Failed[service.High] + s.Failed[service.Low]
-		if 10*(lost+s.Retries) > s.Asked[service.High]+s.Asked[service.Low] {
-			trouble.Hold()
-		}
+		trouble.HoldIf(10*(lost+s.Retries) > s.Asked[service.High]+s.Asked[service.Low])
 	}}
 }

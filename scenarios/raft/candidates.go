@@ -49,18 +49,11 @@ func (n *answering) deliverVoteRequest(env sim.Env, from sim.NodeID, m *raft.Vot
 	case n.ear.timed && !n.ear.granted && !led:
 		n.asked.patient.Violatef("%v rejects %v of %v, but resets its election timer", env.ID(), m, from)
 	default:
-		countCase(n.asked.saved, n.ear.granted && !m.Pre)
-		countCase(n.asked.outdated, m.Pre || m.Term < now)
-		countCase(n.asked.loyal, m.Term > now && hears)
-		countCase(n.asked.patient, !n.ear.granted && !led)
-		countCase(n.promised, !m.Appointed && m.Term > was.term && env.Elapsed()-was.at < n.raft.Loyalty())
-	}
-}
-
-// countCase counts a request for a property that held, if the request could have violated it.
-func countCase(p *checkers.Property, applies bool) {
-	if applies {
-		p.Hold()
+		n.asked.saved.HoldIf(n.ear.granted && !m.Pre)
+		n.asked.outdated.HoldIf(m.Pre || m.Term < now)
+		n.asked.loyal.HoldIf(m.Term > now && hears)
+		n.asked.patient.HoldIf(!n.ear.granted && !led)
+		n.promised.HoldIf(!m.Appointed && m.Term > was.term && env.Elapsed()-was.at < n.raft.Loyalty())
 	}
 }
 

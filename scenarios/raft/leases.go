@@ -74,9 +74,7 @@ func withLeases(s *harness.Scenario) *harness.Scenario {
 				alone.Hold()
 				leased = true
 			case replicated.ReadServed:
-				if !leased {
-					asked.Hold()
-				}
+				asked.HoldIf(!leased)
 				leased = false
 			}
 		})

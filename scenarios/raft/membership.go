@@ -57,15 +57,13 @@ func watchChanges(r *harness.Run) {
 		case replicated.SteppedDown, replicated.Recovered:
 			first[s.Node] = 0
 		case replicated.Voted:
-			if r.Disk(s.Node).Stats().Wiped > 0 {
-				replaced.Hold()
-			}
+			replaced.HoldIf(r.Disk(s.Node).Stats().Wiped > 0)
 		case replicated.Regrouped:
 			if committed := r.World.Node(s.Node).(*answering).raft.Committed(); committed < first[s.Node] {
 				settled.Violatef("%v switches to configuration %v before committing entry %d, the first of its term", s.Node, f.Members, first[s.Node])
 				return
 			}
-			countCase(settled, first[s.Node] > 0)
+			settled.HoldIf(first[s.Node] > 0)
 		}
 	})
 }

@@ -60,13 +60,9 @@ func withPipelines(s *harness.Scenario) *harness.Scenario {
 		r.World.Watch(func(s *sim.Step) {
 			switch s.Payload.(type) {
 			case replicated.Appended:
-				if r.World.Node(s.Node).(*answering).raft.Waits() {
-					full.Hold()
-				}
+				full.HoldIf(r.World.Node(s.Node).(*answering).raft.Waits())
 			case replicated.ReadServed:
-				if served[s.Node] == s.At {
-					shared.Hold()
-				}
+				shared.HoldIf(served[s.Node] == s.At)
 				served[s.Node] = s.At
 			}
 		})

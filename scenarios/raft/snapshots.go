@@ -105,9 +105,7 @@ func withSnapshots(s *harness.Scenario) *harness.Scenario {
 		r.World.Watch(func(s *sim.Step) {
 			switch f := s.Payload.(type) {
 			case raft.SnapshotBegun:
-				if begun[s.Node] {
-					anew.Hold()
-				}
+				anew.HoldIf(begun[s.Node])
 				begun[s.Node] = true
 			case raft.SnapshotTaken:
 				if sum, known := sums[f.Index]; known && sum != f.Sum {

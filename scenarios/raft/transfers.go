@@ -32,9 +32,7 @@ func withTransfers(s *harness.Scenario) *harness.Scenario {
 			case raft.KeepsLeading:
 				kept.Hold()
 			case replicated.BecameLeader:
-				if s.Node == heir {
-					handed.Hold()
-				}
+				handed.HoldIf(s.Node == heir)
 				heir = sim.Nobody
 			}
 		})
@@ -55,7 +53,7 @@ func watchHandOvers(r *harness.Run) {
 		case raft.HandsOver:
 			handing[s.Node] = true
 		case raft.KeepsLeading, replicated.SteppedDown:
-			countCase(pauses, handing[s.Node])
+			pauses.HoldIf(handing[s.Node])
 			handing[s.Node] = false
 		case replicated.Recovered:
 			handing[s.Node] = false

@@ -131,9 +131,7 @@ func (k *check) followLog(p *sim.Proc, log sharedlog.Log) {
 		if k.refused[said] {
 			k.checkTraceless(said)
 		}
-		if e.Filled() {
-			k.skipped.Hold()
-		}
+		k.skipped.HoldIf(e.Filled())
 		k.next[id] = at + 1
 		k.run.Contents.Add("entries read", 1)
 		k.run.Contents.Add("records read", int64(len(e.Records)))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/sharedlog"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
@@ -43,9 +44,7 @@ func (k *check) addClients(open func(p *sim.Proc) sharedlog.Log, l kit.Limits) {
 	k.patience = l.Deadline
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) { k.runClient(p, open(p), number, ops) })
 	disturb(r)
-	tail := r.TailOps(idle)
-	tail.Budget = l.Budget
-	r.Liveness("operations in the quiet tail succeed", tail)
+	tail := kit.AwaitTail(r, idle, l.Budget)
 	r.Liveness("readers come to the end", harness.Progress{
 		Budget: l.Budget,
 		Await: func() (progress uint64, done bool) {
@@ -57,11 +56,9 @@ func (k *check) addClients(open func(p *sim.Proc) sharedlog.Log, l kit.Limits) {
 			return progress, done
 		},
 		Waiting: func() string {
-			var text []string
-			for _, id := range k.readers {
-				text = append(text, fmt.Sprintf("%s waits for %d, although %d was appended", id, k.next[id], k.acked))
-			}
-			return strings.Join(text, "; ")
+			return collect.Join(k.readers, "; ", func(id sim.NodeID) string {
+				return fmt.Sprintf("%s waits for %d, although %d was appended", id, k.next[id], k.acked)
+			})
 		},
 	}.After(tail))
 }
@@ -197,9 +194,7 @@ func (k *check) appendEntry(p *sim.Proc, log sharedlog.Log, conditional bool, re
 		k.refused[records[0]] = true
 		k.checkTraceless(records[0])
 	}
-	if errors.Is(err, sharedlog.ErrMoved) {
-		k.moved.Hold()
-	}
+	k.moved.HoldIf(errors.Is(err, sharedlog.ErrMoved))
 }
 
 // readPosition reads a position, of a log that the client has trimmed below another one.

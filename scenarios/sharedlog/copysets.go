@@ -136,12 +136,8 @@ func watchCopysets(r *harness.Run) {
 				latest = f
 			}
 			bridges = append(bridges, f)
-			if f.Kept > 0 {
-				kept.Hold()
-			}
-			if f.Holes > 0 {
-				filled.Hold()
-			}
+			kept.HoldIf(f.Kept > 0)
+			filled.HoldIf(f.Holes > 0)
 			if f.Void > 0 {
 				late()
 			}

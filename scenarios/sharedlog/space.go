@@ -85,8 +85,7 @@ func argsFit(p nemesis.Plan) error {
 		case "refuse":
 			return slices.Contains(wrongs, op.Arg)
 		}
-		n, err := strconv.Atoi(op.Arg)
-		return err == nil && 1 <= n && n <= 100_000
+		return kit.IsNumber(op.Arg, 1, 100_000)
 	})
 }
 

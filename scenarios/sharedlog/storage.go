@@ -49,9 +49,8 @@ func watchStorage(r *harness.Run) {
 			once.Check(!twice, func() string {
 				return fmt.Sprintf("%s overwrites %d with %x; it held %x", s.Node, f.At, f.Entry.ID, held)
 			})
-			if n.entries[f.At] = f.Entry.ID; f.Entry.Filled() {
-				filled.Hold()
-			}
+			n.entries[f.At] = f.Entry.ID
+			filled.HoldIf(f.Entry.Filled())
 		case sharedlog.Kept:
 			if f.Entry.Filled() {
 				late.Hold()

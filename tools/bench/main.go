@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 )
 
 func main() {
@@ -87,10 +88,7 @@ func printFigures(figures []figure, samples []sample) {
 }
 
 func summarize(samples []sample, value func(sample) float64) (low, median, high float64) {
-	var values []float64
-	for _, s := range samples {
-		values = append(values, value(s))
-	}
+	values := collect.Map(samples, value)
 	slices.Sort(values)
 	return values[0], values[len(values)/2], values[len(values)-1]
 }

@@ -11,9 +11,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -34,15 +32,10 @@ func main() {
 }
 
 func run(ctx context.Context, check bool, names []string) error {
-	root, module, err := mutants.Locate(ctx, program)
+	folder, err := filepath.Abs("report/testdata/mistakes")
 	if err != nil {
 		return err
 	}
-	all, err := mutants.Load(root, module)
-	if err != nil {
-		return err
-	}
-	folder := filepath.Join(root, "report", "testdata", "mistakes")
 	if len(names) == 0 {
 		plans, err := filepath.Glob(filepath.Join(folder, "*.json"))
 		if err != nil {
@@ -52,11 +45,11 @@ func run(ctx context.Context, check bool, names []string) error {
 			names = append(names, strings.Replace(strings.TrimSuffix(filepath.Base(plan), ".json"), "-", "/", 1))
 		}
 	}
-	chosen, err := mutants.Choose(all, names)
+	bench := &mutants.Bench{Main: program, Workers: runtime.GOMAXPROCS(0), Doing: func(int, int, string) {}}
+	chosen, err := bench.Select(ctx, names)
 	if err != nil {
 		return err
 	}
-	bench := &mutants.Bench{Root: root, Main: program, Workers: runtime.GOMAXPROCS(0), Doing: func(int, int, string) {}}
 	return bench.Each(ctx, chosen, func(m *mutants.Mutant, planted mutants.Planted) error {
 		fmt.Println(m.Name)
 		return record(m, planted, filepath.Join(folder, strings.Replace(m.Name, "/", "-", 1)), check)
@@ -76,7 +69,7 @@ func record(m *mutants.Mutant, planted mutants.Planted, file string, check bool)
 		}
 	}
 	fresh := filepath.Join(dir, "fresh.trace")
-	if _, err := planted("run", "--plan", file+".json", "--trace", fresh); exitCode(err) != violated {
+	if _, err := planted("run", "--plan", file+".json", "--trace", fresh); !mutants.Violated(err) {
 		return errors.Join(errors.New("its plan violates nothing any more; remove the plan, and name the mutant to find another"), err)
 	}
 	if !check {
@@ -89,24 +82,10 @@ func record(m *mutants.Mutant, planted mutants.Planted, file string, check bool)
 	return compare(file+".trace", fresh)
 }
 
-// violated is how a run or a sweep exits that has found something.
-const violated = 1
-
-func exitCode(err error) int {
-	if exit := new(exec.ExitError); errors.As(err, &exit) {
-		return exit.ExitCode()
-	}
-	return -1
-}
-
 // find sweeps until a property of the mutant is violated, and keeps a smaller plan of that.
 func find(m *mutants.Mutant, planted mutants.Planted, plan string) error {
-	var properties []string
-	for _, p := range m.Properties {
-		properties = append(properties, regexp.QuoteMeta(p))
-	}
-	out, err := planted("sweep", m.Scenario, "--workers=1", "--json", "--first=^("+strings.Join(properties, "|")+")")
-	if exitCode(err) != violated {
+	out, err := planted("sweep", m.Scenario, "--workers=1", "--json", "--first="+m.Expression())
+	if !mutants.Violated(err) {
 		return errors.Join(errors.New("a sweep does not find it"), err)
 	}
 	var swept struct {

@@ -40,21 +40,14 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("pictures are taken by chromium: %w", err)
 	}
-	root, module, err := mutants.Locate(ctx, "github.com/seedbed-sim/seedbed/cmd/seedbed")
-	if err != nil {
-		return err
-	}
-	all, err := mutants.Load(root, module)
-	if err != nil {
-		return err
-	}
+	bench := mutants.Bench{Main: "github.com/seedbed-sim/seedbed/cmd/seedbed"}
 	for _, shot := range shots {
-		chosen, err := mutants.Choose(all, []string{shot.mutant})
+		chosen, err := bench.Select(ctx, []string{shot.mutant})
 		if err != nil {
 			return err
 		}
-		picture := filepath.Join(root, "docs", "shots", shot.file+".png")
-		if err := take(ctx, browser, root, chosen[0], picture, shot.diff); err != nil {
+		picture := filepath.Join(bench.Root, "docs", "shots", shot.file+".png")
+		if err := take(ctx, browser, bench.Root, chosen[0], picture, shot.diff); err != nil {
 			return fmt.Errorf("%s: %w", shot.mutant, err)
 		}
 		fmt.Println(picture)

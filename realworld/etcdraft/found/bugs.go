@@ -72,12 +72,12 @@ const (
 )
 
 var (
-	v311  = version{"github.com/coreos/etcd", "v3.1.1+incompatible", "v31.go"}
-	v312  = version{"github.com/coreos/etcd", "v3.1.2+incompatible", "v31.go"}
-	v3327 = version{"github.com/coreos/etcd", "v3.3.27+incompatible", "v31.go"}
-	v3535 = version{"go.etcd.io/etcd/raft/v3", "v3.5.35", "v35.go"}
-	v360  = version{"go.etcd.io/raft/v3", "v3.6.0", "v36.go"}
-	v370  = version{"go.etcd.io/raft/v3", "v3.7.0", ""} // as the module has it
+	v311  = version{"github.com/coreos/etcd", "v3.1.1+incompatible", "github.com/coreos/etcd/raft", "v31.go"}
+	v312  = version{"github.com/coreos/etcd", "v3.1.2+incompatible", "github.com/coreos/etcd/raft", "v31.go"}
+	v3327 = version{"github.com/coreos/etcd", "v3.3.27+incompatible", "github.com/coreos/etcd/raft", "v31.go"}
+	v3535 = version{"go.etcd.io/etcd/raft/v3", "v3.5.35", "go.etcd.io/etcd/raft/v3", "v35.go"}
+	v360  = version{"go.etcd.io/raft/v3", "v3.6.0", "go.etcd.io/raft/v3", "v36.go"}
+	v370  = version{"go.etcd.io/raft/v3", "v3.7.0", "go.etcd.io/raft/v3", ""} // as the module has it
 )
 
 var bugs = []bug{

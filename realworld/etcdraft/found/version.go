@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 // version is one of the library, as the Go module proxy has it.
 type version struct {
 	Module, Version string
+	pkg             string // the import path of package raft
 	file            string // in the folder older, which fits it; empty for the newest, which needs none
 }
 
@@ -50,10 +52,14 @@ func (v version) build(ctx context.Context, dir string) (program, error) {
 func (v version) replace(ctx context.Context, root, dir string) (flags []string, err error) {
 	older := filepath.Join(root, "older")
 	module := filepath.Join(dir, v.Version+".mod")
-	for from, to := range map[string]string{"go.mod": module, "go.sum": filepath.Join(dir, v.Version+".sum")} {
+	common := filepath.Join(dir, v.Version+".go")
+	for from, to := range map[string]string{"go.mod": module, "go.sum": filepath.Join(dir, v.Version+".sum"), "common.go": common} {
 		data, err := os.ReadFile(filepath.Join(older, from))
 		if err != nil {
 			return nil, err
+		}
+		if to == common {
+			data = bytes.ReplaceAll(data, []byte(v360.pkg), []byte(v.pkg))
 		}
 		if err := os.WriteFile(to, data, 0o666); err != nil {
 			return nil, err
@@ -64,6 +70,7 @@ func (v version) replace(ctx context.Context, root, dir string) (flags []string,
 	}
 	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {
 		filepath.Join(root, "v37.go"):           "",
+		filepath.Join(root, "older_common.go"):  common,
 		filepath.Join(root, "older_library.go"): filepath.Join(older, "library.go"),
 		filepath.Join(root, "older_version.go"): filepath.Join(older, v.file),
 	}})

@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/harness/group"
 	"github.com/seedbed-sim/seedbed/harness/measure"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/scenarios/consensus"
@@ -236,11 +237,7 @@ func (c *cluster) countLostWrites() (int, error) {
 		return 0, fmt.Errorf("after %v, the client still waits for %v", lookBack, last.Input)
 	}
 	there := strings.SplitAfter(result.Value, ";")
-	lost := 0
-	for _, op := range history[:len(history)-1] {
-		if op.Outcome == sim.OK && !slices.Contains(there, op.Input.(replicated.KVOp).Value) {
-			lost++
-		}
-	}
-	return lost, nil
+	return collect.Count(history[:len(history)-1], func(op *sim.Op) bool {
+		return op.Outcome == sim.OK && !slices.Contains(there, op.Input.(replicated.KVOp).Value)
+	}), nil
 }

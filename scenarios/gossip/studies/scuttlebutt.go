@@ -139,11 +139,7 @@ func (p scuttlebuttStudy) run(seed uint64, order gossip.ScuttleOrder, flow bool)
 
 // watchStep feeds the staleness from what sites learn.
 func (r *scuttlebuttRun) watchStep() {
-	r.world.Watch(func(s *sim.Step) {
-		f, ok := s.Payload.(gossip.ScuttleLearned)
-		if !ok {
-			return
-		}
+	sim.On(r.world, func(s *sim.Step, f gossip.ScuttleLearned) {
 		m := int(f.Owner)*r.keys + f.Key
 		if f.Owner == s.Node {
 			r.staleness.Update(m, f.Version, s.At)

@@ -3,6 +3,7 @@
 package kit
 
 import (
+	"fmt"
 	"strconv"
 	"time"
 
@@ -84,3 +85,24 @@ var (
 	ManyDiskReplacements = nemesis.FaultKind{Kind: "replace_disk", Count: nemesis.Range[int]{Min: 5, Max: 15}, Share: 3 * sim.Million / 4}
 	ManyReconfigurations = nemesis.FaultKind{Kind: "reseat", Count: nemesis.Range[int]{Min: 20, Max: 50}, Share: 3 * sim.Million / 4}
 )
+
+// IsNumber reports whether an operation's argument is a number in a closed interval.
+func IsNumber(arg string, least, most int) bool {
+	n, err := strconv.Atoi(arg)
+	return err == nil && least <= n && n <= most
+}
+
+// CheckArgs requires that the argument of each operation of a kind is a number in a closed interval.
+func CheckArgs(p nemesis.Plan, kind string, least, most int) error {
+	return harness.ArgsAre(p, fmt.Sprintf("a number from %d to %d", least, most), func(op nemesis.Op) bool {
+		return op.Kind != kind || IsNumber(op.Arg, least, most)
+	})
+}
+
+// AwaitTail demands that the operations of the quiet tail succeed, and returns that wait so that others can follow it.
+func AwaitTail(r *harness.Run, idle func() bool, budget time.Duration) harness.Progress {
+	tail := r.TailOps(idle)
+	tail.Budget = budget
+	r.Liveness("operations in the quiet tail succeed", tail)
+	return tail
+}

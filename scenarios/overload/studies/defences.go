@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/models/service"
 )
 
@@ -50,17 +51,13 @@ var defences = []defence{
 
 // defenceFlag lets users choose defences, and join several by a plus sign.
 func defenceFlag(f *pflag.FlagSet, usual ...string) func() ([]defence, error) {
-	var names []string
-	for _, d := range defences {
-		names = append(names, d.name)
-	}
-	known := strings.Join(names, ", ")
+	known := collect.Join(defences, ", ", func(d defence) string { return d.name })
 	chosen := f.StringSlice("defence", usual, "`defenses` to compare: "+known+"; combine them with +, as in budget+limit")
 	return func() (list []defence, err error) {
 		for _, name := range *chosen {
 			joined := defence{name: name}
 			for part := range strings.SplitSeq(name, "+") {
-				i := slices.Index(names, part)
+				i := slices.IndexFunc(defences, func(d defence) bool { return d.name == part })
 				if i < 0 {
 					return nil, fmt.Errorf("--defence: unknown defence %q; choose from %s", part, known)
 				}

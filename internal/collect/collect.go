@@ -1,0 +1,47 @@
+// Package collect has the generic operations on slices and maps that the standard library lacks.
+package collect
+
+import "strings"
+
+// Map returns the result of f for each element of a list.
+func Map[T, R any](list []T, f func(T) R) []R {
+	results := make([]R, len(list))
+	for i, element := range list {
+		results[i] = f(element)
+	}
+	return results
+}
+
+// Join formats each element of a list, and joins the results with a separator.
+func Join[T any](list []T, separator string, format func(T) string) string {
+	return strings.Join(Map(list, format), separator)
+}
+
+// Count returns the number of elements that satisfy a condition.
+func Count[T any](list []T, satisfies func(T) bool) (n int) {
+	for _, element := range list {
+		if satisfies(element) {
+			n++
+		}
+	}
+	return n
+}
+
+// Entry returns the value of a key, and first adds a pointer to a zero value if there is none.
+func Entry[K comparable, V any](m map[K]*V, key K) *V {
+	v := m[key]
+	if v == nil {
+		v = new(V)
+		m[key] = v
+	}
+	return v
+}
+
+// Slot returns the element at an index, and first extends the list with zero values if it is too short. The pointer is valid
+// until the list grows again.
+func Slot[T any](list *[]T, index int) *T {
+	if missing := index + 1 - len(*list); missing > 0 {
+		*list = append(*list, make([]T, missing)...)
+	}
+	return &(*list)[index]
+}
