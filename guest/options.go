@@ -28,12 +28,16 @@ type Options struct {
 	// Again is how long after its end a program is started again, as a supervisor does; 0 means a second. Less than 0 means not before
 	// the machine boots, unless it was ended by a signal: then Start starts it.
 	Again time.Duration
+	// POSIX selects POSIX's rules of durability: only a sync of a directory makes its entries durable. The default is ext4's rules.
+	POSIX bool
 	// LyingSync has each fsync report success before the disk has anything.
 	LyingSync bool
 	// Line is told of each line that the program prints; nil: nobody. All lines are in a recording of the run.
 	Line func(env sim.Env, line string)
 	// Contact is told when the program has connected to another node, or has received a datagram from one; nil: nobody.
 	Contact func(peer sim.NodeID)
+	// Unsupported is told of each system call that fails because the simulation lacks it; nil: nobody.
+	Unsupported func(call string)
 	// Assert is told of each line that the program writes to AssertFile; nil: there is no such file.
 	Assert func(env sim.Env, line string)
 	// Console, if set, makes what each machine's program talks to over its standard input and output. Without one, the input is empty, and

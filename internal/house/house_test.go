@@ -63,8 +63,10 @@ var rules = []rule{
 	{pkg: "guest/tcp", ours: "guest/wasi sim", linted: true},
 	{pkg: "guest/udp", ours: "guest/wasi sim", linted: true},
 	{pkg: "guest/files", ours: "guest/wasi sim clock", linted: true},
-	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"}, // which only its tests import
-	{pkg: "guest", ours: "clock disksim guest/files guest/tcp guest/udp guest/wasi guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest/internal/linux", linted: true},
+	{pkg: "guest/internal/kernel", ours: "guest/internal/linux guest/files guest/tcp guest/udp guest/wasi sim clock"}, // never WebAssembly
+	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                                      // which only its tests import
+	{pkg: "guest", ours: "clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
 	{pkg: "guest/world", ours: "internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},

@@ -1,0 +1,193 @@
+package kernel
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+)
+
+// call is a system call in progress.
+type call struct {
+	*Process
+	number uint64
+	args   [6]uint64
+	thread uint64 // the back end's name for the caller
+
+	// While it is blocked:
+	ready    func() bool
+	deadline time.Duration
+	finish   handler
+}
+
+type (
+	handler  func(c *call) (int64, error)
+	handlers map[string]handler // by the name of the system call
+)
+
+var dispatch [linux.Calls]handler
+
+func init() {
+	tables := []handlers{descriptorCalls, pollCalls, processCalls, signalCalls, clockCalls, fileCalls, socketCalls}
+	for number := range dispatch {
+		for _, table := range tables {
+			if h := table[linux.CallName(uint64(number))]; h != nil {
+				dispatch[number] = h
+			}
+		}
+	}
+}
+
+// Syscall performs a system call for a thread. The result is a negated errno on failure. If the call blocks, Resume has the result.
+func (p *Process) Syscall(thread, number uint64, args *[6]uint64) (result int64, blocked bool) {
+	c := p.spare
+	if p.spare = nil; c == nil {
+		c = new(call)
+	}
+	*c = call{Process: p, number: number, args: *args, thread: thread}
+	p.charge(callCost)
+	h := failAsUnknown
+	if number < linux.Calls && dispatch[number] != nil {
+		h = dispatch[number]
+	}
+	if result, blocked = c.runHandler(h); blocked {
+		p.blocked = append(p.blocked, c)
+	} else {
+		p.spare = c
+	}
+	return result, blocked
+}
+
+func failAsUnknown(c *call) (int64, error) { return c.unsupported("", linux.ENOSYS) }
+
+// badAddress aborts a call with EFAULT.
+type badAddress struct{}
+
+func (c *call) runHandler(h handler) (result int64, blocked bool) {
+	returned := false
+	defer func() {
+		if returned {
+			return
+		}
+		if r := recover(); r == (badAddress{}) {
+			result = -int64(linux.EFAULT)
+		} else if r != nil {
+			panic(r)
+		}
+	}()
+	result, err := h(c)
+	returned = true
+	if err == errBlocked { //nolint:errorlint // never wrapped
+		return 0, true
+	}
+	if errno := errnoOf(err); errno != 0 {
+		return -int64(errno), false
+	}
+	return result, false
+}
+
+var errBlocked = errors.New("the call is blocked")
+
+// await suspends the calling thread until ready is true, and then lets finish give the result. finish may call await again.
+func (c *call) await(ready func() bool, finish handler) (int64, error) {
+	return c.awaitUntil(Never, ready, finish)
+}
+
+// awaitUntil is await with a deadline, a time of Elapsed, after which finish is called in any case.
+func (c *call) awaitUntil(deadline time.Duration, ready func() bool, finish handler) (int64, error) {
+	if c.ready, c.deadline, c.finish = ready, deadline, finish; c.canResume() {
+		return finish(c)
+	}
+	return 0, errBlocked
+}
+
+func (c *call) canResume() bool { return c.deadline <= c.Monotonic() || c.ready() }
+
+// Resume finishes the blocked calls that can go on, and reports the result of each.
+func (p *Process) Resume(report func(thread uint64, result int64)) {
+	for i := 0; i < len(p.blocked); i++ {
+		if c := p.blocked[i]; c.canResume() {
+			if result, blocked := c.runHandler(c.finish); !blocked {
+				p.blocked = slices.Delete(p.blocked, i, i+1)
+				report(c.thread, result)
+				i = -1 // it may have released an earlier one
+			}
+		}
+	}
+}
+
+// unsupported fails a call that Linux would perform, and reports it. variant, such as an option's name, may be empty.
+func (c *call) unsupported(variant string, err linux.Errno) (int64, error) {
+	if report := c.config.Unsupported; report != nil {
+		name := linux.CallName(c.number)
+		if variant != "" {
+			name += "(" + variant + ")"
+		}
+		report(name)
+	}
+	return 0, err
+}
+
+// int32 and int64 return argument i as a signed number.
+func (c *call) int32(i int) int32 { return int32(c.args[i]) }
+func (c *call) int64(i int) int64 { return int64(c.args[i]) }
+
+// bytesAt returns memory of the process. Writing to the slice writes there.
+func (c *call) bytesAt(address, length uint64) []byte {
+	if length == 0 {
+		return nil
+	}
+	b, ok := c.memory.Bytes(address, length)
+	if !ok || address < linux.PageSize {
+		panic(badAddress{})
+	}
+	return b
+}
+
+// bytes returns the memory to which argument i points.
+func (c *call) bytes(i int, length uint64) []byte { return c.bytesAt(c.args[i], length) }
+
+// buffer returns the memory to which argument i points, with the next argument as its length.
+func (c *call) buffer(i int) []byte { return c.bytesAt(c.args[i], c.args[i+1]) }
+
+// putUint32 and putUint64 store a number where argument i points.
+func (c *call) putUint32(i int, v uint32) { binary.LittleEndian.PutUint32(c.bytes(i, 4), v) }
+func (c *call) putUint64(i int, v uint64) { binary.LittleEndian.PutUint64(c.bytes(i, 8), v) }
+
+// mostPathBytes is PATH_MAX, which counts the final NUL.
+const mostPathBytes = 4096
+
+// string returns the NUL-terminated string to which argument i points.
+func (c *call) string(i int) (string, error) {
+	c.bytes(i, 1)
+	b := c.bytes(i, min(mostPathBytes, c.memory.Size()-c.args[i]))
+	end := bytes.IndexByte(b, 0)
+	if end < 0 {
+		return "", linux.ENAMETOOLONG
+	}
+	return string(b[:end]), nil
+}
+
+// vectors returns the buffers of an array of struct iovec.
+func (c *call) vectors(address, count uint64) ([][]byte, error) {
+	const size, most = 16, 1024
+	if count > most {
+		return nil, linux.EINVAL
+	}
+	list := make([][]byte, 0, count)
+	for v := range slices.Chunk(c.bytesAt(address, size*count), size) {
+		list = append(list, c.bytesAt(binary.LittleEndian.Uint64(v), binary.LittleEndian.Uint64(v[8:])))
+	}
+	return list, nil
+}
+
+// scatter copies data into buffers, and returns how much fitted.
+func scatter(buffers [][]byte, data []byte) (n int) {
+	for _, b := range buffers {
+		n += copy(b, data[n:])
+	}
+	return n
+}

@@ -1,0 +1,322 @@
+package kernel
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+)
+
+// file is an open file description: a regular file, a socket, a pipe. Each embeds a description, which has defaults for all methods.
+type file interface {
+	// read and write never block: they return EAGAIN. At the end of the file, read returns 0 with nil or io.EOF.
+	read(b []byte) (int, error)
+	write(b []byte) (int, error)
+	// poll returns the events that hold now.
+	poll() linux.Events
+	// canPoll is false for regular files and directories, which epoll refuses.
+	canPoll() bool
+	stat() linux.Stat
+	// finishWrite ends a call that has written n bytes. It may block, as for O_SYNC.
+	finishWrite(c *call, n int64) (int64, error)
+	// fcntl and ioctl handle the commands that do not apply to all descriptors.
+	fcntl(c *call) (int64, error)
+	ioctl(c *call) (int64, error)
+	// flush is called when any descriptor of the file is closed, and close when the last reference is gone.
+	flush()
+	close()
+
+	state() *description
+}
+
+// description is the state that all open files have. Duplicated descriptors share it.
+type description struct {
+	flags      uint32 // the access mode and the status flags, such as O_NONBLOCK
+	references int
+	uses       uint64 // system calls so far, by which edge-triggered epoll sees that the program has reacted
+}
+
+func (d *description) state() *description                       { return d }
+func (*description) read([]byte) (int, error)                    { return 0, linux.EINVAL }
+func (*description) write([]byte) (int, error)                   { return 0, linux.EINVAL }
+func (*description) poll() linux.Events                          { return linux.POLLIN | linux.POLLOUT }
+func (*description) canPoll() bool                               { return true }
+func (*description) stat() linux.Stat                            { return linux.Stat{Mode: 0o600, Nlink: 1} }
+func (*description) finishWrite(_ *call, n int64) (int64, error) { return n, nil }
+func (*description) fcntl(*call) (int64, error)                  { return 0, linux.EINVAL }
+func (*description) ioctl(*call) (int64, error)                  { return 0, linux.ENOTTY }
+func (*description) flush()                                      {}
+func (*description) close()                                      {}
+
+func (d *description) nonblocking() bool { return d.flags&linux.O_NONBLOCK != 0 }
+func (d *description) mayRead() bool {
+	return d.flags&linux.O_ACCMODE != linux.O_WRONLY && d.flags&linux.O_PATH == 0
+}
+func (d *description) mayWrite() bool { return d.flags&linux.O_ACCMODE != linux.O_RDONLY }
+
+// retain adds a reference to a file, and release drops one.
+func retain(f file) { f.state().references++ }
+
+func release(f file) {
+	if f.state().references--; f.state().references == 0 {
+		f.close()
+	}
+}
+
+// descriptor is an entry of a process's table. It is free without a file.
+type descriptor struct {
+	file        file
+	closeOnExec bool
+}
+
+// install gives a file the lowest free descriptor. On failure a new file is closed.
+func (p *Process) install(f file, closeOnExec bool) (int64, error) {
+	number, err := p.installFrom(p.firstFree, f, closeOnExec)
+	if err == nil {
+		p.firstFree = int(number) + 1
+	}
+	return number, err
+}
+
+func (p *Process) installFrom(number int, f file, closeOnExec bool) (int64, error) {
+	for number < len(p.descriptors) && p.descriptors[number].file != nil {
+		number++
+	}
+	retain(f)
+	if uint64(number) >= p.limits[limitOfFiles].soft {
+		release(f)
+		return 0, linux.EMFILE
+	}
+	for len(p.descriptors) <= number {
+		p.descriptors = append(p.descriptors, descriptor{})
+	}
+	p.descriptors[number] = descriptor{f, closeOnExec}
+	return int64(number), nil
+}
+
+// installPair installs two files, and stores their descriptors where argument i points.
+func (c *call) installPair(i int, first, second file, closeOnExec bool) (int64, error) {
+	numbers := c.bytes(i, 8)
+	retain(second)
+	defer release(second)
+	a, err := c.install(first, closeOnExec)
+	if err != nil {
+		return 0, err
+	}
+	b, err := c.install(second, closeOnExec)
+	if err != nil {
+		_ = c.closeDescriptor(int32(a)) // it is open
+		return 0, err
+	}
+	binary.LittleEndian.PutUint64(numbers, uint64(a|b<<32))
+	return 0, nil
+}
+
+// lookUp returns the file of a descriptor, or nil.
+func (p *Process) lookUp(number int32) file {
+	if number < 0 || int(number) >= len(p.descriptors) {
+		return nil
+	}
+	return p.descriptors[number].file
+}
+
+// file returns the file of the descriptor in argument i.
+func (c *call) file(i int) (file, error) {
+	f := c.lookUp(c.int32(i))
+	if f == nil {
+		return nil, linux.EBADF
+	}
+	f.state().uses++
+	return f, nil
+}
+
+func (p *Process) closeDescriptor(number int32) error {
+	f := p.lookUp(number)
+	if f == nil {
+		return linux.EBADF
+	}
+	p.descriptors[number], p.firstFree = descriptor{}, min(p.firstFree, int(number))
+	f.flush()
+	release(f)
+	return nil
+}
+
+var descriptorCalls = handlers{
+	"read":     readDescriptor,
+	"write":    writeDescriptor,
+	"readv":    readVectors,
+	"writev":   writeVectors,
+	"close":    func(c *call) (int64, error) { return 0, c.closeDescriptor(c.int32(0)) },
+	"fstat":    statDescriptor,
+	"fcntl":    controlDescriptor,
+	"ioctl":    controlDevice,
+	"dup":      duplicateDescriptor,
+	"dup2":     func(c *call) (int64, error) { return c.duplicateOnto(false) },
+	"dup3":     duplicateWithFlags,
+	"pipe":     func(c *call) (int64, error) { return c.createPipe(0) },
+	"pipe2":    func(c *call) (int64, error) { return c.createPipe(uint32(c.args[1])) },
+	"eventfd2": createEventCounter,
+}
+
+func readDescriptor(c *call) (int64, error) {
+	f, err := c.file(0)
+	if err != nil || !f.state().mayRead() {
+		return 0, linux.EBADF
+	}
+	return c.readFile(f, c.buffer(1), nil)
+}
+
+func readVectors(c *call) (int64, error) {
+	f, err := c.file(0)
+	if err != nil || !f.state().mayRead() {
+		return 0, linux.EBADF
+	}
+	buffers, err := c.vectors(c.args[1], c.args[2])
+	if err != nil {
+		return 0, err
+	}
+	return c.readFile(f, slices.Concat(buffers...), buffers)
+}
+
+// readFile reads into b, and from there into buffers, if there are any.
+func (c *call) readFile(f file, b []byte, buffers [][]byte) (int64, error) {
+	n, err := f.read(b)
+	if errnoOf(err) == linux.EAGAIN && !f.state().nonblocking() {
+		return c.awaitEvents(f, linux.Readable, func(c *call) (int64, error) { return c.readFile(f, b, buffers) })
+	}
+	c.chargeCopy(n)
+	scatter(buffers, b[:n])
+	return int64(n), err
+}
+
+// awaitEvents blocks until a file has one of some events. As on Linux, closing the descriptor meanwhile does not end the call.
+func (c *call) awaitEvents(f file, events linux.Events, retry handler) (int64, error) {
+	retain(f)
+	c.ready, c.deadline = func() bool { return f.poll()&events != 0 }, Never
+	c.finish = func(c *call) (int64, error) {
+		defer release(f)
+		return retry(c)
+	}
+	return 0, errBlocked
+}
+
+func writeDescriptor(c *call) (int64, error) {
+	f, err := c.file(0)
+	if err != nil || !f.state().mayWrite() {
+		return 0, linux.EBADF
+	}
+	return c.writeFile(f, c.buffer(1), 0)
+}
+
+func writeVectors(c *call) (int64, error) {
+	f, err := c.file(0)
+	if err != nil || !f.state().mayWrite() {
+		return 0, linux.EBADF
+	}
+	buffers, err := c.vectors(c.args[1], c.args[2])
+	if err != nil {
+		return 0, err
+	}
+	return c.writeFile(f, bytes.Join(buffers, nil), 0)
+}
+
+// writeFile writes b from an offset on. A blocking pipe or socket takes all of it before the call returns.
+func (c *call) writeFile(f file, b []byte, written int) (int64, error) {
+	n, err := f.write(b[written:])
+	c.chargeCopy(n)
+	total := written + n
+	incomplete := err == nil && total < len(b) && f.canPoll() || errnoOf(err) == linux.EAGAIN
+	switch {
+	case incomplete && !f.state().nonblocking():
+		return c.awaitEvents(f, linux.Writable, func(c *call) (int64, error) { return c.writeFile(f, b, total) })
+	case total == 0:
+		return 0, err
+	}
+	return f.finishWrite(c, int64(total))
+}
+
+func statDescriptor(c *call) (int64, error) {
+	f, err := c.file(0)
+	if err != nil {
+		return 0, err
+	}
+	stat := f.stat()
+	stat.Encode(c.bytes(1, linux.StatSize))
+	return 0, nil
+}
+
+func controlDescriptor(c *call) (int64, error) {
+	const changeable = linux.O_APPEND | linux.O_ASYNC | linux.O_DIRECT | linux.O_NOATIME | linux.O_NONBLOCK
+	f, err := c.file(0)
+	if err != nil {
+		return 0, err
+	}
+	entry, state := &c.descriptors[c.int32(0)], f.state()
+	switch command := c.int32(1); command {
+	case linux.F_DUPFD, linux.F_DUPFD_CLOEXEC:
+		if c.args[2] >= c.limits[limitOfFiles].soft {
+			return 0, linux.EINVAL
+		}
+		return c.installFrom(int(c.args[2]), f, command == linux.F_DUPFD_CLOEXEC)
+	case linux.F_GETFD:
+		if entry.closeOnExec {
+			return linux.FD_CLOEXEC, nil
+		}
+	case linux.F_SETFD:
+		entry.closeOnExec = c.args[2]&linux.FD_CLOEXEC != 0
+	case linux.F_GETFL:
+		return int64(state.flags), nil
+	case linux.F_SETFL:
+		state.flags = state.flags&^changeable | uint32(c.args[2])&changeable
+	default:
+		return f.fcntl(c)
+	}
+	return 0, nil
+}
+
+func controlDevice(c *call) (int64, error) {
+	f, err := c.file(0)
+	if err != nil {
+		return 0, err
+	}
+	switch request := uint32(c.args[1]); request {
+	case linux.FIONBIO:
+		if f.state().flags &^= linux.O_NONBLOCK; binary.LittleEndian.Uint32(c.bytes(2, 4)) != 0 {
+			f.state().flags |= linux.O_NONBLOCK
+		}
+	case linux.FIOCLEX, linux.FIONCLEX:
+		c.descriptors[c.int32(0)].closeOnExec = request == linux.FIOCLEX
+	default:
+		return f.ioctl(c)
+	}
+	return 0, nil
+}
+
+func duplicateDescriptor(c *call) (int64, error) {
+	f, err := c.file(0)
+	if err != nil {
+		return 0, err
+	}
+	return c.install(f, false)
+}
+
+func duplicateWithFlags(c *call) (int64, error) {
+	if c.int32(0) == c.int32(1) || c.int32(2)&^linux.O_CLOEXEC != 0 {
+		return 0, linux.EINVAL
+	}
+	return c.duplicateOnto(c.int32(2) != 0)
+}
+
+func (c *call) duplicateOnto(closeOnExec bool) (int64, error) {
+	f, err := c.file(0)
+	target := c.int32(1)
+	switch {
+	case err != nil || target < 0 || uint64(target) >= c.limits[limitOfFiles].soft:
+		return 0, linux.EBADF
+	case target == c.int32(0):
+		return int64(target), nil
+	}
+	_ = c.closeDescriptor(target) // it may be free
+	return c.installFrom(int(target), f, closeOnExec)
+}

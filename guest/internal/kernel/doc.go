@@ -1,0 +1,23 @@
+// Package kernel is the Linux that a program meets on a simulated node: system calls in the x86-64 ABI, answered from the node's
+// disk, network, clocks and seed. It knows nothing of WebAssembly. A back end gives it a [Memory], and passes on each call.
+//
+// A [Machine] lives from a boot to a crash, and runs one [Process] after the other.
+//
+// # Adding a system call
+//
+// A handler is listed by the call's name in a table: descriptorCalls, pollCalls, processCalls, signalCalls, clockCalls, fileCalls or
+// socketCalls. It reads its arguments from the call, and returns the result, or a linux.Errno or wasi.Errno. An invalid pointer
+// needs no check: the accessors abort the call with EFAULT. A call without a handler fails with ENOSYS, and is reported to
+// Config.Unsupported; a handler does the same for a variant that Linux has and it lacks, through call.unsupported.
+//
+// # Blocking
+//
+// A handler never lets time pass. It returns call.await, which suspends only the thread that made the call. Its arguments stay valid
+// meanwhile. The condition is evaluated whenever the process polls, so nothing has to signal it.
+//
+// # Time
+//
+// Computing and system calls are charged to the process's clock, which thereby runs ahead of the simulation's. Once the lead exceeds
+// a millisecond, the simulation catches up, and the machine receives its packets meanwhile. So a busy program costs one step of the
+// simulation a millisecond, and a mostly idle one none.
+package kernel

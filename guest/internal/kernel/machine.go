@@ -1,0 +1,116 @@
+package kernel
+
+import (
+	"time"
+
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// Config describes a machine.
+type Config struct {
+	Name      string
+	Hosts     map[string]sim.NodeID // the other machines, by name
+	Files     map[string]string     // present at every boot, by their path without the leading slash
+	POSIX     bool                  // only a sync of a directory makes its entries durable; otherwise ext4's rules apply
+	LyingSync bool                  // syncs report success before the disk has the data
+
+	// The following may be nil.
+	Contact     func(peer sim.NodeID) // the program has connected to another node, or has received a datagram from one
+	Unsupported func(call string)     // a call failed because the simulation lacks it
+	Receive     func(msg sim.Message) // a message has arrived that is no packet
+}
+
+// Machine is the state that outlives a process: network stacks, files and the page cache.
+type Machine struct {
+	*sim.Proc
+	config Config
+	fs     *fileSystem
+	net    *network
+	speed  speed
+
+	process  *Process            // nil between two
+	lastPID  int                 // of the latest process
+	lastPipe uint64              // inode number of the latest pipe
+	heard    map[sim.NodeID]bool // nodes from which a message has arrived since the process started
+	stopping bool                // a signal was sent, and the supervisor is to wait for Start
+}
+
+// Boot returns the machine of a node that has just started.
+func Boot(p *sim.Proc, c Config) *Machine {
+	m := &Machine{Proc: p, config: c, heard: map[sim.NodeID]bool{}, speed: drawSpeed(p), lastPID: firstPID - 1}
+	m.net = newNetwork(m)
+	m.fs = newFileSystem(m)
+	return m
+}
+
+// Never is a time of Elapsed that is not reached.
+const Never = time.Duration(1<<63 - 1)
+
+// waitForEvent lets time pass until a message has arrived or a timer is due, at most until a time of Elapsed. Packets that the
+// network owes, such as acknowledgements, leave first: a program that has answered meanwhile has sent them along.
+func (m *Machine) waitForEvent(until time.Duration) {
+	due, waits := m.net.due()
+	if waits && due <= m.Elapsed() {
+		m.net.tick()
+		return // that may have made a socket ready
+	}
+	if waits {
+		until = min(until, due)
+	}
+	timeout := sim.Forever
+	if until != Never {
+		timeout = max(until-m.Elapsed(), 0)
+	}
+	for { // a pause ends with a burst
+		mail, arrived := m.Recv(timeout)
+		if !arrived {
+			return
+		}
+		m.receiveMail(mail)
+		timeout = 0
+	}
+}
+
+func (m *Machine) receiveMail(mail sim.Mail) {
+	timer, isTimer := mail.Msg.(sim.Timer)
+	switch {
+	case !isTimer:
+		m.heard[mail.From] = true
+		if !m.net.receive(mail.From, mail.Msg) && m.config.Receive != nil {
+			m.config.Receive(mail.Msg)
+		}
+	case timer.Name == signalTimer:
+		m.stopping = true
+		if m.process != nil {
+			m.process.queueSignal(int(timer.Key))
+		}
+	case timer.Name == startTimer:
+		m.stopping = false
+	default:
+		m.fs.handleTimer(timer)
+	}
+}
+
+// IdleFor runs the machine without a process for a time, which may be sim.Forever. Connections to it are refused meanwhile.
+func (m *Machine) IdleFor(d time.Duration) {
+	until := Never
+	if d != sim.Forever {
+		until = m.Elapsed() + d
+	}
+	for m.Elapsed() < until {
+		m.waitForEvent(until)
+	}
+}
+
+// Stopping reports whether a signal was sent to the machine's program, and no Start since.
+func (m *Machine) Stopping() bool { return m.stopping }
+
+// IdleWhileStopping runs the machine without a process until Start.
+func (m *Machine) IdleWhileStopping() {
+	for m.stopping {
+		m.waitForEvent(Never)
+	}
+}
+
+// HasHeard reports whether a message from a node has arrived since the latest process started.
+func (m *Machine) HasHeard(from sim.NodeID) bool { return m.heard[from] }

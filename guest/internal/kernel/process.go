@@ -1,0 +1,240 @@
+package kernel
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+)
+
+// Memory is the address space of a process.
+type Memory interface {
+	// Bytes returns the memory at an address, or false if the process has none there. The slice stays valid until the process ends.
+	Bytes(address, length uint64) ([]byte, bool)
+	// Grow adds at least so many bytes of zeros, aligned to 64 KiB, for memory maps. They cannot be given back.
+	Grow(length uint64) (address uint64, ok bool)
+	// Size is the number of bytes in use, and Limit the most that Size can reach.
+	Size() uint64
+	Limit() uint64
+}
+
+// Exec describes a process to start.
+type Exec struct {
+	Args, Env []string // the working directory is PWD, or else the root
+	Memory    Memory
+
+	Stdin          *Input // nil: it is empty
+	Stdout, Stderr io.Writer
+	// Devices are files outside the disk that can only be written, by absolute path. Each open calls the function.
+	Devices map[string]func() io.Writer
+}
+
+// Process is one run of a program.
+type Process struct {
+	*Machine
+	exec   Exec
+	memory Memory
+	pid    int
+
+	descriptors []descriptor // by number
+	firstFree   int          // no lower descriptor is free
+	limits      [resources]limit
+	files       *processFiles
+	signals     signalState
+
+	clock   time.Duration // a time of Elapsed, which may be ahead of the simulation's
+	started time.Duration // likewise
+	cpu     time.Duration // charged so far
+
+	spare   *call   // saves an allocation for each call that does not block
+	blocked []*call // in the order in which they blocked
+}
+
+// firstPID is not 1, which programs take for an init process.
+const firstPID = 100
+
+// Start creates a process. The previous one must be closed.
+func (m *Machine) Start(e Exec) *Process {
+	m.lastPID++
+	p := &Process{Machine: m, exec: e, memory: e.Memory, pid: m.lastPID, limits: defaultLimits(), clock: m.Elapsed(), started: m.Elapsed()}
+	m.process = p
+	clear(m.heard)
+	for _, stream := range []file{newInputStream(e.Stdin), newOutputStream(e.Stdout), newOutputStream(e.Stderr)} {
+		_, _ = p.install(stream, false) // the table is empty
+	}
+	p.files = newProcessFiles(p)
+	return p
+}
+
+// Close frees the resources of a process that has ended. After a crash of the machine, nothing more reaches the disk.
+func (p *Process) Close() {
+	p.files.close()
+	for number := range p.descriptors {
+		_ = p.closeDescriptor(int32(number)) // it may be free
+	}
+	p.Machine.process = nil
+}
+
+// Exit ends a process: the kernel panics with it, and the back end recovers.
+type Exit struct {
+	Code   int
+	Signal int // that killed it, or 0
+}
+
+func (e *Exit) Error() string {
+	if e.Signal != 0 {
+		return fmt.Sprintf("signal %d", e.Signal)
+	}
+	return fmt.Sprintf("exit status %d", e.Code)
+}
+
+var processCalls = handlers{
+	"exit":              exitProcess,
+	"exit_group":        exitProcess,
+	"getpid":            getPID,
+	"gettid":            getPID,
+	"getpgrp":           getPID,
+	"getpgid":           getPID,
+	"getsid":            getPID,
+	"getppid":           func(*call) (int64, error) { return 1, nil },
+	"getuid":            returnZero,
+	"geteuid":           returnZero,
+	"getgid":            returnZero,
+	"getegid":           returnZero,
+	"getgroups":         returnZero,
+	"getresuid":         getIDs,
+	"getresgid":         getIDs,
+	"setpgid":           returnZero,
+	"setpriority":       returnZero,
+	"getpriority":       func(*call) (int64, error) { return 20, nil }, // 20 minus the nice value
+	"sched_yield":       returnZero,
+	"sched_setaffinity": returnZero,
+	"sched_getaffinity": getAffinity,
+	"membarrier":        returnZero,
+	"wait4":             failWithoutChild,
+	"waitid":            failWithoutChild,
+	"pidfd_open":        func(*call) (int64, error) { return 0, linux.ENOSYS }, // as before Linux 5.3; package os only probes it
+	"uname":             getUname,
+	"sysinfo":           getSysinfo,
+	"getrusage":         getUsage,
+	"getrandom":         func(c *call) (int64, error) { return int64(c.FillRandom(c.buffer(0))), nil },
+	"getrlimit":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[0], 0, c.args[1]) },
+	"setrlimit":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[0], c.args[1], 0) },
+	"prlimit64":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[1], c.args[2], c.args[3]) },
+}
+
+func returnZero(*call) (int64, error)       { return 0, nil }
+func failWithoutChild(*call) (int64, error) { return 0, linux.ECHILD }
+func getPID(c *call) (int64, error)         { return int64(c.pid), nil }
+func exitProcess(c *call) (int64, error)    { panic(&Exit{Code: int(c.args[0] & 0xff)}) }
+
+func getIDs(c *call) (int64, error) {
+	for i := range 3 {
+		c.putUint32(i, 0)
+	}
+	return 0, nil
+}
+
+func getAffinity(c *call) (int64, error) {
+	const size = 8
+	if c.args[1] < size {
+		return 0, linux.EINVAL
+	}
+	c.putUint64(2, 1)
+	return size, nil
+}
+
+// kernelRelease is the version of Linux that a machine claims.
+const kernelRelease = "6.1.0"
+
+func getUname(c *call) (int64, error) {
+	const field = 65
+	b := c.bytes(0, 6*field)
+	clear(b)
+	for i, text := range [...]string{"Linux", c.config.Name, kernelRelease, "#1 seedbed", "x86_64", "(none)"} {
+		copy(b[i*field:][:field-1], text)
+	}
+	return 0, nil
+}
+
+func getSysinfo(c *call) (int64, error) {
+	b := c.bytes(0, 112)
+	clear(b)
+	binary.LittleEndian.PutUint64(b, uint64(c.Elapsed()/time.Second))
+	binary.LittleEndian.PutUint64(b[32:], c.memory.Limit())
+	binary.LittleEndian.PutUint64(b[40:], c.memory.Limit()-c.memory.Size())
+	b[80], b[104] = 1, 1 // processes, and bytes in the unit of memory
+	return 0, nil
+}
+
+func getUsage(c *call) (int64, error) {
+	const self, thread, children = 0, 1, -1
+	who := c.int32(0)
+	if who != self && who != thread && who != children {
+		return 0, linux.EINVAL
+	}
+	b := c.bytes(1, 144)
+	clear(b)
+	if who != children {
+		linux.EncodeTimeval(b, c.cpu)
+		binary.LittleEndian.PutUint64(b[32:], c.memory.Size()>>10)
+	}
+	return 0, nil
+}
+
+// FillRandom fills b from the node's stream of randomness, and returns its length.
+func (m *Machine) FillRandom(b []byte) int {
+	for at := 0; at < len(b); at += 8 {
+		var word [8]byte
+		binary.LittleEndian.PutUint64(word[:], m.Rand().Uint64())
+		copy(b[at:], word[:])
+	}
+	return len(b)
+}
+
+// limit is a resource limit. Only that of open files is enforced.
+type limit struct{ soft, hard uint64 }
+
+const (
+	resources     = 16
+	limitOfStack  = 3
+	limitOfFiles  = 7
+	unlimited     = 1<<64 - 1
+	mostOpenFiles = 1 << 20
+)
+
+func defaultLimits() (limits [resources]limit) {
+	for i := range limits {
+		limits[i] = limit{unlimited, unlimited}
+	}
+	limits[limitOfStack].soft = 8 << 20
+	limits[limitOfFiles] = limit{mostOpenFiles, mostOpenFiles}
+	return limits
+}
+
+// exchangeLimit sets a limit from one address, and stores its previous value at another. Either may be 0.
+func (c *call) exchangeLimit(resource, from, to uint64) (int64, error) {
+	if resource >= resources {
+		return 0, linux.EINVAL
+	}
+	old := c.limits[resource]
+	if from != 0 {
+		b := c.bytesAt(from, 16)
+		next := limit{binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])}
+		switch {
+		case next.soft > next.hard:
+			return 0, linux.EINVAL
+		case resource == limitOfFiles && next.hard > mostOpenFiles:
+			return 0, linux.EPERM
+		}
+		c.limits[resource] = next
+	}
+	if to != 0 {
+		b := c.bytesAt(to, 16)
+		binary.LittleEndian.PutUint64(b, old.soft)
+		binary.LittleEndian.PutUint64(b[8:], old.hard)
+	}
+	return 0, nil
+}
