@@ -367,7 +367,8 @@ type resultJSON struct {
 	Detail   string     `json:"detail,omitempty"`
 	Symptom  string     `json:"symptom,omitempty"`
 	Stack    string     `json:"stack,omitempty"`
-	Step     uint64     `json:"step"` // of the violation; 0 if there is none
+	Note     string     `json:"note,omitempty"` // see harness.Failure
+	Step     uint64     `json:"step"`           // of the violation; 0 if there is none
 	At       clock.Time `json:"at_ns,omitempty"`
 	Node     string     `json:"node,omitempty"`
 	Steps    uint64     `json:"steps"`
@@ -415,7 +416,7 @@ func (r *runner) json() runJSON {
 	}
 	if r.failure != nil {
 		same := r.failure.Divergence == nil
-		j.Deterministic = &same
+		j.Deterministic, j.Note = &same, r.failure.Note
 		if !same {
 			j.Expected, j.Divergence = false, r.failure.Divergence.String()
 		}

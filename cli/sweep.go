@@ -301,6 +301,7 @@ func (s *sweep) confirm(scenario *harness.Scenario, f harness.Finding) (*found, 
 	}
 	again.path, again.trace, again.page = kept.base+".json", kept.base+".trace", kept.base+".html"
 	again.file = s.newFinding(kept.run, kept.base)
+	again.file.Note = again.failure.Note
 	again.file.Commands.Trace = fmt.Sprintf("%s trace %s", s.again, cmdline.Quote(again.trace))
 	again.file.Commands.view = fmt.Sprintf("%s view %s", s.again, cmdline.Quote(again.trace))
 	again.complete()

@@ -21,6 +21,7 @@ type Failure struct {
 	First, Again Result
 	Divergence   *Divergence // nil if both runs, and a third, were the same
 	Trace        []byte      // of the second run: a trace file
+	Note         string      // see Scenario.Annotate; may be empty
 }
 
 // Divergence says where runs of one plan came apart: a determinism failure, which makes all else they say worthless.
@@ -64,6 +65,8 @@ func (s *Scenario) Confirm(first *Result) (*Failure, error) {
 	case again.Hash != first.Hash || again.Steps != first.Steps:
 		f.Divergence = &Divergence{Why: fmt.Sprintf("the first run had hash %016x after %d steps, but two replays of its plan had %016x after %d: "+
 			"state leaks from one run into the next", first.Hash, first.Steps, again.Hash, again.Steps)}
+	case s.Annotate != nil && first.Verdict == checkers.Invalid:
+		f.Note = s.Annotate(first)
 	}
 	return f, err
 }
@@ -253,6 +256,9 @@ func (f *Failure) Write(w io.Writer, again string) error {
 	fmt.Fprintf(w, "--- %s: %s  seed=%d%s  %s\n", label, r.Scenario, r.Plan.Seed, place, headline)
 	if rest != "" {
 		fmt.Fprintf(w, "  %s\n", strings.ReplaceAll(strings.TrimRight(rest, "\n"), "\n", "\n  "))
+	}
+	if f.Note != "" {
+		fmt.Fprintf(w, "  %s\n", f.Note)
 	}
 	if r.Stack != "" {
 		fmt.Fprintf(w, "  %s\n", strings.ReplaceAll(handlerStack(r.Stack), "\n", "\n  "))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -17,6 +18,8 @@ type Progress struct {
 	// Budget is how long the wait may go on without progress, in virtual time: the longest that the rules allow between
 	// two steps forward, whatever the plan was. Each step forward starts it anew, so that a plan may have any size.
 	Budget time.Duration
+	// Grace is the time after the fault phase in which Budget does not yet run, because a lower layer may still be recovering.
+	Grace time.Duration
 	// Whole, unless zero, is for a progress that may have no upper bound. Then all steps together may take until Whole, or
 	// Budget if that is longer, has passed since the run's tail.
 	Whole time.Duration
@@ -53,9 +56,18 @@ const LookEvery = 50 * time.Millisecond
 // It is called by Build. Waits of one run look in the order of the calls.
 func (r *Run) Liveness(name string, p Progress) {
 	property := r.Checks.Eventually(name)
+	r.waits++
+	r.afterSetup(func() { r.watchProgress(property, p) })
+}
+
+// watchProgress schedules the looks of a wait.
+func (r *Run) watchProgress(property *checkers.Property, p Progress) {
 	end, limit := clock.Time(math.MaxInt64), fmt.Sprintf("Progress.Budget is %v", p.Budget)
+	if p.Grace > 0 {
+		limit += fmt.Sprintf(", after a grace period of %v", p.Grace)
+	}
 	if p.Whole > 0 {
-		end = r.Scenario.End(r.Plan).Add(max(p.Budget, p.Whole))
+		end = r.tailEnd().Add(p.Grace + max(p.Budget, p.Whole))
 	}
 	best, last := uint64(0), r.QuietFrom() // the highest progress, and when it was first seen
 	var look func()
@@ -77,12 +89,12 @@ func (r *Run) Liveness(name string, p Progress) {
 			best, last = progress, now
 		}
 		next := now.Add(LookEvery)
-		if next.Sub(last) <= p.Budget && next <= end {
+		if next.Sub(max(last, r.QuietFrom().Add(p.Grace))) <= p.Budget && next <= end {
 			r.World.At(next, look)
 			return
 		}
 		if next > end {
-			limit = fmt.Sprintf("Progress.Whole is %v after the tail", end.Sub(r.Scenario.End(r.Plan)))
+			limit = fmt.Sprintf("Progress.Whole is %v after the tail", end.Sub(r.tailEnd()))
 		}
 		r.waits--
 		for _, e := range p.Excuses {
@@ -95,7 +107,6 @@ func (r *Run) Liveness(name string, p Progress) {
 		property.Violatef("after %v without progress, %v after all faults healed (%s): %s",
 			now.Sub(last), now.Sub(r.QuietFrom()), limit, p.Waiting())
 	}
-	r.waits++
 	r.World.At(r.QuietFrom().Add(LookEvery), look) // what is due with the end of the fault phase comes first
 }
 

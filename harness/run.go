@@ -30,6 +30,7 @@ type Run struct {
 	bystander sim.NodeID        // the latest
 	covered   []*Count          // what can come; see Situation
 	had       map[string]*Count // of those, somebody who has a role
+	setup     setup             // see AwaitSetup
 	waits     int               // of Liveness, that have not ended
 	over      bool              // the run has ended: what is found now is not found at a step
 	panicked  *sim.Violation    // in Build or Judge
@@ -83,7 +84,8 @@ type Result struct {
 	// Err is set if the run was aborted because the scenario is misconfigured; see Run.Abort. The verdict is then Unknown.
 	Err error
 
-	maxSteps uint64 // as in Options
+	maxSteps  uint64        // as in Options
+	setupTime time.Duration // see Run.SetupTime
 }
 
 // A run of the catalogue takes about a hundredth of maxSteps, or, if it is a large one, of maxStepsPerNode for each node or
@@ -130,7 +132,7 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 	stopped := false
 	r.watch.enterPhase(building)
 	if r.catchPanic(s.Build) {
-		nemesis.Apply(nemesis.Stage{World: r.World, Net: r.Net, Disk: r.Disk, Roles: &r.roles}, p)
+		r.afterSetup(r.applyFaults)
 		stopped = r.runAndCheck(o.UntilStep)
 		if o.over != nil {
 			o.over(r)
@@ -146,14 +148,14 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 // runAndCheck runs the world to its end, and judges it, or stops after a step.
 func (r *Run) runAndCheck(until uint64) (stopped bool) {
 	r.watch.enterPhase(stepping)
-	for end := r.Scenario.End(r.Plan); !r.over; end = end.Add(LookEvery) {
+	for end := r.tailEnd(); !r.over; end = max(end.Add(LookEvery), r.tailEnd()) {
 		if until > 0 && r.World.RunToStep(until, end) && r.World.Steps() >= until {
 			return true
 		}
 		if !r.World.RunUntil(end) {
 			return false
 		}
-		r.over = r.waits == 0
+		r.over = r.waits == 0 && !r.setup.pending && end >= r.tailEnd()
 	}
 	r.watch.enterPhase(judging)
 	ok := r.Scenario.Judge == nil || r.catchPanic(r.Scenario.Judge)
@@ -257,7 +259,7 @@ func (r *Run) Name(id sim.NodeID) string {
 }
 
 // QuietFrom is the end of the fault phase: everything is healed.
-func (r *Run) QuietFrom() clock.Time { return clock.Time(r.Plan.Duration) }
+func (r *Run) QuietFrom() clock.Time { return clock.Time(r.setup.took + r.Plan.Duration) }
 
 // countCommonEvents fills in the counts that every scenario has.
 func (r *Run) countCommonEvents() {
@@ -322,6 +324,7 @@ func (r *Run) buildResult(stopped bool) Result {
 		Scenario: r.Scenario.Name, Seed: r.Plan.Seed, Plan: r.Plan,
 		Steps: w.Steps(), Virtual: w.Now(), Hash: w.Hash(), DeepHash: w.DeepHash(),
 		Contents: r.Contents, Coverage: r.collectCoverage(), Checks: r.Checks, History: w.History(), Stopped: stopped,
+		setupTime: r.setup.took,
 	}
 	verdict := r.Checks.Result()
 	res.Verdict, res.Property, res.Detail = verdict.Verdict, verdict.Property, verdict.Detail

@@ -89,6 +89,10 @@ type Scenario struct {
 	// Review qualifies the verdict of a sweep, for example if its runs exercised nothing. It must depend on the tally alone, so
 	// that merged sweeps get the same remarks. Nil: there are none.
 	Review func(t *Tally) []Remark
+
+	// Annotate returns one more line about a violation, for Failure.Note. It is called only for the runs that are reported, so it may
+	// take further runs. Nil: there is none.
+	Annotate func(failed *Result) string
 }
 
 // Remark is something that a sweep reports beside its verdict.

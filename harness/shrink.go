@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -81,10 +80,11 @@ const shortRun = 100_000
 
 // failedAt is when a run failed, or 0 if that was found when all was over.
 func failedAt(r *Result) time.Duration {
-	if r.Step == 0 || r.At > clock.Time(r.Plan.Duration) {
+	at := time.Duration(r.At) - r.setupTime
+	if r.Step == 0 || at > r.Plan.Duration {
 		return 0
 	}
-	return time.Duration(r.At)
+	return at
 }
 
 // trials are the runs of one call of Shrink.

@@ -161,8 +161,26 @@ func (s Space) drawFaults(d *Drawing, thin, late bool) {
 			e.Fault = kind.draw(d, k)
 			e.On, d.on = d.on, Trigger{}
 			p.Faults = append(p.Faults, e)
+			if k.CrashAfter > 0 && d.chance(k.CrashAfter) {
+				d.crashAfter(e)
+			}
 		}
 	}
+}
+
+// crashAfter adds a crash that is armed when a fault is healed, if the plan names that fault's node. It never strikes at once, so no
+// later fault contradicts it.
+func (d *Drawing) crashAfter(e Event) {
+	f, ok := e.Fault.(aimed)
+	if !ok || f.whom().Node == sim.Nobody || e.waits() || e.Until == 0 || e.Until == d.plan.Duration {
+		return
+	}
+	crash := Crash{Target: f.whom(), Sync: sim.BeforeSync}
+	if d.Below(2) == 0 { // for nodes that sync something else while they start
+		crash.Sync, crash.Effect = 0, 1+d.Below(64)
+	}
+	until := min(e.Until+d.Span(Range[time.Duration]{2 * time.Second, 4 * time.Second}), d.plan.Duration)
+	d.plan.Faults = append(d.plan.Faults, Event{At: e.Until, Until: until, Fault: crash})
 }
 
 // drawCore leaves some nodes out of the core, and has them suffer for ever: from the last quarter on, as what is rare

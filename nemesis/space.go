@@ -83,7 +83,13 @@ type FaultKind struct {
 	Stretch int
 	Rate    Range[sim.PPM]       // of packets or of time, as the kind has it
 	By      Range[time.Duration] // of jumps, to either side
-	brief   bool                 // the kind's Brief comes before its Usual
+	// CrashAfter is the share of these faults that are followed by a crash of their node, soon after they are healed: a node is
+	// most exposed while it recovers. The crash is a fault of its own in the plan.
+	CrashAfter sim.PPM
+	// MayLast tolerates the kind for ever outside the core, as Budget.Outside does, but draws no such faults: a kind that is added
+	// there changes the plans of all seeds.
+	MayLast bool
+	brief   bool // the kind's Brief comes before its Usual
 }
 
 // OpKind is one kind of operation in a Space.
@@ -160,7 +166,7 @@ func (s Space) Beyond(p Plan) error {
 			continue
 		}
 		switch {
-		case !slices.Contains(s.Budget.Outside, name):
+		case !slices.Contains(s.Budget.Outside, name) && !slices.ContainsFunc(s.Faults, func(k FaultKind) bool { return k.Kind == name && k.MayLast }):
 			return fmt.Errorf("faults[%d]: %s is not tolerated", i, name)
 		case p.passing(e.Fault) != "":
 			return fmt.Errorf("faults[%d]: %s is not tolerated in the core", i, name)
@@ -283,6 +289,8 @@ func (k FaultKind) check(instant bool) error {
 		return fmt.Errorf("windows of up to %d times %v", k.Stretch, k.Window.Max)
 	case k.Share < 0 || k.Share > sim.Million:
 		return fmt.Errorf("in a share of %d ppm", k.Share)
+	case k.CrashAfter < 0 || k.CrashAfter > sim.Million:
+		return fmt.Errorf("a crash after %d ppm of them", k.CrashAfter)
 	case k.Rate.Min < 0 || k.Rate.Max < k.Rate.Min || k.Rate.Max > sim.Million:
 		return fmt.Errorf("a rate from %d to %d ppm", k.Rate.Min, k.Rate.Max)
 	case k.By.Min < 0 || k.By.Max < k.By.Min:

@@ -29,6 +29,7 @@ func (a Asserted) location() string { return assertions.Hit(a).Where() }
 // emitAssertions has a node listen to what its program asserts, if it does.
 func emitAssertions(p *guest.Program, o *guest.Options) {
 	assertions.Listen(p, o, func(env sim.Env, _ string, hit assertions.Hit) { env.Emit(Asserted(hit)) })
+	assertions.ListenForSetup(p, o, func(env sim.Env) { env.Emit(SetupComplete{}) })
 }
 
 // propertyName is the property that an assertion is about.

@@ -18,8 +18,9 @@ import (
 
 // The values of fields with a fixed choice.
 var (
-	restarts = []string{"boot"}
-	excuses  = []string{"disk", "majority"}
+	restarts    = []string{"boot"}
+	filesystems = []string{ext4Rules, posixRules}
+	excuses     = []string{"disk", "majority"}
 )
 
 // Check says what is wrong with a world.
@@ -34,8 +35,8 @@ func (w *World) Check() error {
 	case w.Workload.Program == "" && len(w.Workload.Args)+len(w.Workload.Env) > 0:
 		return w.errorAt("workload.program", "missing; for example: program: ./workload")
 	}
-	return cmp.Or(w.checkChoice("restart", w.Restart, restarts), w.checkOutput(), w.checkPanicRules(), w.checkFaults(),
-		w.checkMaelstrom(), w.checkClients())
+	return cmp.Or(w.checkChoice("restart", w.Restart, restarts), w.checkChoice("filesystem", w.Filesystem, filesystems),
+		w.checkOutput(), w.checkPanicRules(), w.checkFaults(), w.checkMaelstrom(), w.checkClients())
 }
 
 // checkProgramPath reports the slips that the go command would explain in terms of its own. file is where program would be as a path.

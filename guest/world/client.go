@@ -60,6 +60,11 @@ func (w *World) addClients(r *harness.Run, contact func(a, b sim.NodeID)) harnes
 				run: r, contact: contact, swapped: swapped, deadEnds: map[route]bool{},
 			}
 			clients[number-1] = c
+			start := c.waitForSetup()
+			for i := range ops {
+				ops[i].At += start
+			}
+			quietFrom := time.Duration(r.QuietFrom())
 			if w.Clients.Body != nil {
 				w.Clients.Body(&Client{Client: c.Client, Proc: p, Run: r, Number: number, Ops: ops})
 				c.served = true
@@ -67,12 +72,12 @@ func (w *World) addClients(r *harness.Run, contact func(a, b sim.NodeID)) harnes
 			}
 			for _, op := range ops {
 				c.waitFor(op.At)
-				if p.Elapsed() >= r.Plan.Duration {
+				if p.Elapsed() >= quietFrom {
 					break
 				}
-				c.runOperation(op, r.Plan.Duration)
+				c.runOperation(op, quietFrom)
 			}
-			c.waitFor(r.Plan.Duration)
+			c.waitFor(quietFrom)
 			c.runFinalOperations(number, ops)
 		})
 	})

@@ -34,6 +34,8 @@ func worldForm() *form {
 			mapForm("{/etc/server.conf: server.conf}", textForm("server.conf"))),
 		optional("memory", "Memory limit of each program, at most 1GB.", sizeForm()),
 		optional("restart", "With boot, a program that exits is not restarted until its machine reboots.", choiceForm(restarts)),
+		optional("filesystem", "The durability rules. With posix, only the sync of a directory makes its entries durable. Default: ext4.",
+			choiceForm(filesystems)),
 		optional("independent_nodes", "The nodes are not expected to communicate with each other.", flagForm()),
 		optional("allow_panics", "Panics that are no finding: true for all, or rules.", panicsForm()),
 		optional("output", "Rules for the lines that programs print.", listForm(lineForm())),
@@ -136,6 +138,8 @@ func faultsForm() form {
 		optional("calm", "Time without faults in which the cluster forms.", durationForm("10s")),
 		optional("all_end", "Every fault ends. Otherwise a minority of the nodes may stay broken.", flagForm()),
 		optional("lying_sync", "Every fsync reports success and does nothing.", flagForm()),
+		optional("setup_timeout", "How long faults wait for SetupComplete of the Antithesis SDK. Default: 2m.", durationForm("5m")),
+		optional("ignore_setup", "Faults do not wait for SetupComplete.", flagForm()),
 	}}
 }
 

@@ -68,7 +68,7 @@ var malformed = map[string]string{
 	head + "faults:\n  time: 30":                            "line 4: faults.time: 30 has no unit: write 30s for seconds",
 	head + "faults:\n  all_end: maybe":                      `line 4: faults.all_end: "maybe" is neither true nor false`,
 	head + "faults:\n  with: crash":                         `line 4: faults.with: expected a list, found "crash"; for example: with: [sync_error]`,
-	head + "faults:\n  with: [kill]":                        `line 4: faults.with[0]: there is no fault "kill"; the kinds are: backlog, bit_rot,`,
+	head + "faults:\n  with: [explode]":                     `line 4: faults.with[0]: there is no fault "explode"; the kinds are: backlog, bit_rot,`,
 	head + "faults:\n  without:\n  - crash\n  - partitions": `line 6: faults.without[1]: there is no fault "partitions"`,
 	head + "output: [{role: leader}]":                       "line 3: output[0].match: missing",
 	head + "output:\n-":                                     "line 4: output[0]: the item is empty",

@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/assertions"
 	"github.com/seedbed-sim/seedbed/internal/cache"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -38,28 +39,29 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		}
 	}
 	inputs := w.newDigest()
-	program, known, err := w.openProgram(ctx, "program", w.Program, inputs, progress)
+	program, err := w.openProgram(ctx, "program", w.Program, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
-	addWorkload, err := w.openWorkload(ctx, inputs, progress)
+	workload, err := w.openWorkload(ctx, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
 	for i := range nodes {
-		emitAssertions(program, &nodes[i])
+		emitAssertions(program.Program, &nodes[i])
+	}
+	c := cluster{program: program, workload: workload, nodes: nodes}
+	c.awaitsSetup = assertions.CanCompleteSetup(program.Program)
+	if workload != nil {
+		c.workloadOptions = w.workloadOptions(workload.Program)
+		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(workload.Program)
 	}
 	s := &harness.Scenario{
 		Name: w.Name, Doc: fmt.Sprintf("%d nodes of %s", len(w.Nodes), w.Program),
 		Space: w.faultSpace(), Tail: tail, Names: w.maelstromNames(), Digest: inputs.finish(nodes),
 		Facts: []string{"Started", "Ended"}, Memory: shared, Tripwires: w.tripwires(),
 		Review: func(t *harness.Tally) []harness.Remark { return w.reviewSweep(t, nodes) },
-		Build: func(r *harness.Run) {
-			expectAssertions(r, known)
-			watchAssertions(r)
-			running := w.buildRun(r, program, nodes)
-			addWorkload(r, running)
-		},
+		Build:  func(r *harness.Run) { w.buildRun(r, c) },
 		Fits: func(p nemesis.Plan) error {
 			if p.Nodes != len(w.Nodes) {
 				return fmt.Errorf("nodes: %d, but the spec has %d", p.Nodes, len(w.Nodes))
@@ -73,7 +75,30 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		m := w.Clients.model()
 		s.Linear, s.Judge = m.linear, m.judge
 	}
+	if w.Filesystem == posixRules {
+		ext4 := *s
+		ext4.Build = func(r *harness.Run) { w.buildRun(r, c.onExt4()) }
+		s.Annotate = compareWithExt4(&ext4)
+	}
 	return s, nil
+}
+
+// cluster is what all runs of a world share.
+type cluster struct {
+	program         *openedProgram
+	nodes           []guest.Options
+	workload        *openedProgram // may be nil
+	workloadOptions guest.Options
+	awaitsSetup     bool // one of the programs can call SetupComplete
+}
+
+// onExt4 returns the cluster with ext4's durability rules.
+func (c cluster) onExt4() cluster {
+	c.nodes = slices.Clone(c.nodes)
+	for i := range c.nodes {
+		c.nodes[i].POSIX = false
+	}
+	return c
 }
 
 // shared is enough for the machine code of programs, and for their snapshots.
@@ -83,27 +108,27 @@ const shared = 1 << 30
 const tail = 10 * time.Second
 
 // openProgram compiles a program, unless it is compiled, and reads it. If it compiles it, it knows what the program asserts.
-func (w *World) openProgram(ctx context.Context, field, program string, inputs digest, progress io.Writer) (*guest.Program, []build.Assertion, error) {
+func (w *World) openProgram(ctx context.Context, field, program string, inputs digest, progress io.Writer) (*openedProgram, error) {
 	var known []build.Assertion
 	file := program
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(w.Folder, program)
 	}
 	if err := w.checkProgramPath(field, program, file); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if !strings.HasSuffix(program, ".wasm") {
 		built, err := build.Build(ctx, build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Stderr: progress})
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		file, known = built.File, built.Assertions
 	}
 	if err := inputs.addFile(file); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	opened, err := guest.Open(file, Cache())
-	return opened, known, err
+	return &openedProgram{opened, known}, err
 }
 
 // programName is what a program finds as its own name.
@@ -127,6 +152,7 @@ func (w *World) nodeOptions() ([]guest.Options, error) {
 	for i, n := range w.Nodes {
 		own := strings.NewReplacer("{name}", n.Name, "{address}", guest.Address(hosts[n.Name]))
 		o := guest.Options{Name: n.Name, Hosts: hosts, Memory: int64(w.Memory), Delay: n.Delay, Files: map[string]string{}, LyingSync: w.Faults.LyingSync}
+		o.POSIX = w.Filesystem == posixRules
 		if w.Restart == "boot" {
 			o.Again = -1
 		}
@@ -186,10 +212,19 @@ func (w *World) faultSpace() nemesis.Space {
 	if w.Maelstrom.Workload != "" {
 		return s
 	}
+	if w.Faults.killsByDefault() { // last of all, so that the other faults of a seed's plan do not depend on it
+		s.Faults = append(s.Faults, nemesis.FaultKind{
+			Kind: "kill", Count: nemesis.Range[int]{Min: 1, Max: 4}, Share: sim.Million / 2,
+			CrashAfter: sim.Million / 2, // what a killed program leaves in the page cache is at risk only until its next sync
+		})
+	}
 	lasting := slices.DeleteFunc([]string{"crash", "crash", "pause", "isolate", "partition", "clog", "clock_drift", "clock_jump"},
 		func(kind string) bool { return slices.Contains(w.Faults.Without, kind) })
 	if !w.Faults.AllEnd && len(lasting) > 0 {
 		s.Budget = nemesis.Budget{Quorum: nemesis.Majority, Outside: lasting}
+		for i := range s.Faults {
+			s.Faults[i].MayLast = s.Faults[i].Kind == "kill"
+		}
 	}
 	if len(w.Clients.Operations) > 0 && !w.Clients.hasKeys() {
 		s.Keys = s.Keys[:1]
@@ -203,44 +238,50 @@ func (w *World) faultSpace() nemesis.Space {
 	return s
 }
 
-// buildRun adds the programs and their clients to a run, and returns the wait for all programs to run.
-func (w *World) buildRun(r *harness.Run, program *guest.Program, nodes []guest.Options) (running harness.Progress) {
-	var cluster *maelstrom.Cluster
+// buildRun adds the programs, their clients and the workload to a run, with all checks.
+func (w *World) buildRun(r *harness.Run, c cluster) {
+	expectAssertions(r, c.program.assertions)
+	watchAssertions(r)
+	var bench *maelstrom.Cluster
 	if w.Maelstrom.Workload != "" {
-		cluster = w.Maelstrom.Cluster(r, names(w.Nodes, func(n Node) string { return n.Name }))
+		bench = w.Maelstrom.Cluster(r, names(w.Nodes, func(n Node) string { return n.Name }))
 	}
-	lives := make([]life, len(nodes))
 	contact := w.watchContacts(r)
-	for i := range nodes {
-		o := nodes[i]
+	running := watchPrograms(r, w.addNodes(r, c, bench, contact), w.watchOutput(r))
+	if c.awaitsSetup && w.honoursSetup() {
+		w.awaitSetup(r, running)
+	}
+	await := func(name string, wait harness.Progress) { r.Liveness(name, w.withDeadline(r.Plan, wait)) }
+	await("all programs run", running)
+	switch {
+	case bench != nil:
+		await("clients are served", withCause(running, bench.Build()))
+	case len(w.Clients.Operations) > 0 || w.Clients.Body != nil:
+		await("clients are served", withCause(running, w.addClients(r, contact)))
+	}
+	if c.workload != nil {
+		expectAssertions(r, c.workload.assertions)
+		await("the workload ends", withCause(running, w.addWorkload(r, c.workload.Program, c.workloadOptions)))
+	}
+}
+
+// addNodes adds a machine with the program for each node. bench is nil without Maelstrom.
+func (w *World) addNodes(r *harness.Run, c cluster, bench *maelstrom.Cluster, contact func(a, b sim.NodeID)) []life {
+	lives := make([]life, len(c.nodes))
+	for i, o := range c.nodes {
 		lives[i].command = w.commandLine(o.Args)
 		o.Contact = func(peer sim.NodeID) { contact(sim.NodeID(i+1), peer) }
 		o.Line = func(env sim.Env, line string) {
 			lives[i].recordLine(r, line)
-			if cluster != nil {
-				cluster.Hear(i, line)
+			if bench != nil {
+				bench.Hear(i, line)
 			}
 			w.handleOutputLine(env, line)
 		}
-		if cluster != nil {
-			o.Console = cluster.Console(i)
+		if bench != nil {
+			o.Console = bench.Console(i)
 		}
-		r.World.Add(program.Nodes(o))
+		r.World.Add(c.program.Nodes(o))
 	}
-	recovery := cmp.Or(w.Recovery, time.Minute)
-	running = watchPrograms(r, lives, w.watchOutput(r))
-	running.Budget = recovery
-	r.Liveness("all programs run", running)
-	var served harness.Progress
-	switch {
-	case cluster != nil:
-		served = cluster.Build()
-	case len(w.Clients.Operations) == 0 && w.Clients.Body == nil:
-		return running
-	default:
-		served = w.addClients(r, contact)
-	}
-	served.Budget = recovery
-	r.Liveness("clients are served", withCause(running, served))
-	return running
+	return lives
 }

@@ -28,18 +28,36 @@ func (f Stop) String() string { return fmt.Sprintf("Stop{%s}", f.Target) }
 
 func (f Stop) inject(on *nemesis.Scene, id sim.NodeID, _ time.Duration) (heal func()) {
 	const sigterm = 15
+	s := beginSignalling(on, f, id)
+	s.send(func(env sim.Env) { guest.Signal(env, sigterm) })
+	return s.heal
+}
+
+// signalling is a fault that ends a node's program by a signal, and whose healing starts the program again.
+type signalling struct {
+	world        *sim.World
+	node         sim.NodeID
+	sent, healed bool
+	heal         func()
+}
+
+func beginSignalling(on *nemesis.Scene, f nemesis.Fault, id sim.NodeID) *signalling {
 	on.Struck(f)
-	told, healed := false, false
-	runOnNode(on.World, id, func(env sim.Env) {
-		if !healed {
-			told = true
-			guest.Signal(env, sigterm)
+	s := &signalling{world: on.World, node: id}
+	s.heal = on.Healing(f, func() {
+		s.healed = true // a node that was paused all the while does not stop: it would, after its start, and for good
+		if s.sent {
+			runOnNode(s.world, id, guest.Start)
 		}
 	})
-	return on.Healing(f, func() {
-		healed = true // a node that was paused all the while does not stop: it would, after its start, and for good
-		if told {
-			runOnNode(on.World, id, guest.Start)
+	return s
+}
+
+func (s *signalling) send(signal func(env sim.Env)) {
+	runOnNode(s.world, s.node, func(env sim.Env) {
+		if !s.healed {
+			s.sent = true
+			signal(env)
 		}
 	})
 }

@@ -7,9 +7,9 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -22,24 +22,27 @@ type Workload struct {
 	Env     map[string]string `yaml:"env"`
 }
 
-// openWorkload returns what adds the workload to a run.
-func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Writer) (add func(r *harness.Run, running harness.Progress), err error) {
+// openedProgram is a program that is ready to run, with the assertions that it is known to make.
+type openedProgram struct {
+	*guest.Program
+	assertions []build.Assertion
+}
+
+// openWorkload returns nil if there is none.
+func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Writer) (*openedProgram, error) {
 	if w.Workload.Program == "" {
-		return func(*harness.Run, harness.Progress) {}, nil
+		return nil, nil
 	}
-	program, known, err := w.openProgram(ctx, "workload.program", w.Workload.Program, inputs, progress)
-	if err != nil {
-		return nil, err
-	}
+	return w.openProgram(ctx, "workload.program", w.Workload.Program, inputs, progress)
+}
+
+func (w *World) workloadOptions(program *guest.Program) guest.Options {
 	o := guest.Options{Name: "workload", Hosts: w.hosts(), Memory: int64(w.Memory), Again: -1, Args: w.workloadArgs()}
 	for _, name := range slices.Sorted(maps.Keys(w.Workload.Env)) {
 		o.Env = append(o.Env, name+"="+w.Workload.Env[name])
 	}
 	emitAssertions(program, &o)
-	return func(r *harness.Run, running harness.Progress) {
-		expectAssertions(r, known)
-		r.Liveness("the workload ends", withCause(running, w.addWorkload(r, program, o)))
-	}, nil
+	return o
 }
 
 func (w *World) workloadArgs() []string {
@@ -76,8 +79,7 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 		})
 	})
 	return harness.Progress{
-		Budget: cmp.Or(w.Recovery, time.Minute),
-		Await:  func() (uint64, bool) { return 0, ended },
+		Await: func() (uint64, bool) { return 0, ended },
 		Waiting: func() string {
 			r.Diagnose(harness.Diagnosis{Symptom: symptomOf(said)})
 			return "its last output: " + said

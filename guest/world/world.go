@@ -30,6 +30,9 @@ type World struct {
 	// Restart says when a program that ended by itself starts again: after a second if it is empty, and with "boot" not before its machine
 	// boots. After a failed sync the page cache shows what the disk does not have, and only a boot ends that.
 	Restart string `yaml:"restart"`
+	// Filesystem names the rules for what survives a crash: "ext4", which is the default, or "posix", under which only the sync of a
+	// directory makes its entries durable.
+	Filesystem string `yaml:"filesystem"`
 	// IndependentNodes declares that the nodes need not communicate. Otherwise a sweep fails if one of several never does.
 	IndependentNodes bool `yaml:"independent_nodes"`
 	// AllowPanics lists the panics and fatal runtime errors that are no finding.
@@ -43,7 +46,8 @@ type World struct {
 	// Workload, if it has a program, takes the place of clients or joins them.
 	Workload Workload `yaml:"workload"`
 	Faults   Faults   `yaml:"faults"`
-	// Recovery is how long the cluster may take to serve its clients again once all faults are over; 0 means a minute.
+	// Recovery is how long the cluster may take to serve its clients again once all faults are over and TCP has had the time to
+	// retransmit; 0 means a minute.
 	Recovery time.Duration `yaml:"recovery"`
 
 	lines yamlform.Lines // of the fields; nil unless it was read from a file
@@ -131,6 +135,10 @@ type Faults struct {
 	// LyingSync has every fsync report success at once, though the disk has nothing yet: then what survives a crash is luck. No program can
 	// stand that; it shows whether a test would notice that one forgets to sync.
 	LyingSync bool `yaml:"lying_sync"`
+	// SetupTimeout is how long faults wait for lifecycle.SetupComplete of the Antithesis SDK, if a program can call it; 0 means two
+	// minutes. With IgnoreSetup they do not wait.
+	SetupTimeout time.Duration `yaml:"setup_timeout"`
+	IgnoreSetup  bool          `yaml:"ignore_setup"`
 }
 
 // hosts are the nodes by name.

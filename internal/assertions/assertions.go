@@ -57,6 +57,37 @@ func Listen(p *guest.Program, o *guest.Options, report func(env sim.Env, test st
 	}
 }
 
+// setupKey is the key of the record that lifecycle.SetupComplete of the Antithesis SDK writes.
+const setupKey = "antithesis_setup"
+
+// CanCompleteSetup reports whether a program may call lifecycle.SetupComplete. The linker drops the key with the function, and the SDK
+// has neither unless it is enabled.
+func CanCompleteSetup(p *guest.Program) bool { return p.Mentions(localOutput) && p.Mentions(setupKey) }
+
+// ListenForSetup has a node also report each call of lifecycle.SetupComplete. It must follow Listen.
+func ListenForSetup(p *guest.Program, o *guest.Options, report func(env sim.Env)) {
+	if !CanCompleteSetup(p) {
+		return
+	}
+	handleAssertion := o.Assert
+	o.Assert = func(env sim.Env, line string) {
+		if completesSetup(line) {
+			report(env)
+			return
+		}
+		handleAssertion(env, line)
+	}
+}
+
+func completesSetup(record string) bool {
+	var said struct {
+		Setup struct {
+			Status string `json:"status"`
+		} `json:"antithesis_setup"`
+	}
+	return strings.Contains(record, setupKey) && json.Unmarshal([]byte(record), &said) == nil && said.Setup.Status == "complete"
+}
+
 func decode(record string) (hit Hit, ok bool) {
 	var said struct {
 		Assertion *struct {

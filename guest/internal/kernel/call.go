@@ -34,8 +34,8 @@ func init() {
 	tables := []handlers{descriptorCalls, pollCalls, processCalls, signalCalls, clockCalls, fileCalls, socketCalls}
 	for number := range dispatch {
 		for _, table := range tables {
-			if h := table[linux.CallName(uint64(number))]; h != nil {
-				dispatch[number] = h
+			if name := linux.CallName(uint64(number)); table[name] != nil {
+				dispatch[number] = withKillPoint(name, table[name])
 			}
 		}
 	}

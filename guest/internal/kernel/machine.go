@@ -86,6 +86,9 @@ func (m *Machine) receiveMail(mail sim.Mail) {
 		}
 	case timer.Name == startTimer:
 		m.stopping = false
+		m.setKillBeforeSync(false)
+	case timer.Name == killTimer:
+		m.setKillBeforeSync(true)
 	default:
 		m.fs.handleTimer(timer)
 	}

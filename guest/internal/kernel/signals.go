@@ -39,6 +39,8 @@ type signalState struct {
 	actions [signalCount]uint64
 	pending []int
 	fatal   int // the signal that the process is about to die of
+
+	killBeforeSync bool // see KillBeforeSync
 }
 
 func (p *Process) queueSignal(number int) {
