@@ -1,27 +1,91 @@
 package disksim
 
-// content is the bytes of a file, in chunks, so that a file grows without moving.
+import (
+	"slices"
+	"sort"
+)
+
+// content is the bytes of a file, in chunks, so that a file grows without moving and a hole takes no memory.
 type content struct {
 	size   int64
-	chunks []*chunk // enough for size; nil is all zeros; bytes at or beyond size are zeros
+	groups []group // sorted; a missing chunk is all zeros; bytes at or beyond size are zeros
 }
 
-// chunkSize is small enough for thousands of short logs a second.
-const chunkSize = 1024
+const (
+	// chunkSize is small enough for thousands of short logs a second.
+	chunkSize = 1024
+	groupSize = 1024 * chunkSize
+)
 
 type chunk [chunkSize]byte
 
+// group holds the chunks of groupSize bytes from off on, up to the last that was written.
+type group struct {
+	off    int64
+	chunks []*chunk
+}
+
+// findGroup returns the index of the first group that ends after off.
+func (c *content) findGroup(off int64) int {
+	if i := off / groupSize; i < int64(len(c.groups)) && c.groups[i].off == i*groupSize {
+		return int(i)
+	}
+	return sort.Search(len(c.groups), func(i int) bool { return c.groups[i].off+groupSize > off })
+}
+
+// chunkAt returns the chunk that holds the byte at off, or nil.
+func (c *content) chunkAt(off int64) *chunk {
+	if i := c.findGroup(off); i < len(c.groups) {
+		if g := &c.groups[i]; off >= g.off && (off-g.off)/chunkSize < int64(len(g.chunks)) {
+			return g.chunks[(off-g.off)/chunkSize]
+		}
+	}
+	return nil
+}
+
+// makeChunk is chunkAt, but adds a chunk that is missing.
+func (c *content) makeChunk(off int64) *chunk {
+	i := c.findGroup(off)
+	if i == len(c.groups) || c.groups[i].off > off {
+		c.groups = slices.Insert(c.groups, i, group{off: off - off%groupSize})
+	}
+	g, k := &c.groups[i], int(off%groupSize/chunkSize)
+	for len(g.chunks) <= k {
+		g.chunks = append(g.chunks, nil)
+	}
+	if g.chunks[k] == nil {
+		g.chunks[k] = new(chunk)
+	}
+	return g.chunks[k]
+}
+
+// nextData returns the first offset in [off, end) that lies in a chunk, or end.
+func (c *content) nextData(off, end int64) int64 {
+	for _, g := range c.groups[c.findGroup(off):] {
+		for k := max(off-g.off, 0) / chunkSize; k < int64(len(g.chunks)); k++ {
+			if at := g.off + k*chunkSize; g.chunks[k] != nil || at >= end {
+				return min(max(at, off), end)
+			}
+		}
+	}
+	return end
+}
+
+// eachChunk calls visit with the parts of [off, end) that lie in chunks, in order.
+func (c *content) eachChunk(off, end int64, visit func(data []byte, off int64)) {
+	for off = c.nextData(off, end); off < end; off = c.nextData(off, end) {
+		data := c.chunkAt(off)[off%chunkSize:]
+		data = data[:min(int64(len(data)), end-off)]
+		visit(data, off)
+		off += int64(len(data))
+	}
+}
+
 // write puts p at off, which may be beyond the size.
 func (c *content) write(p []byte, off int64) {
-	if end := off + int64(len(p)); end > c.size {
-		c.resize(end)
-	}
+	c.size = max(c.size, off+int64(len(p)))
 	for len(p) > 0 {
-		at := &c.chunks[off/chunkSize]
-		if *at == nil {
-			*at = new(chunk)
-		}
-		n := copy((*at)[off%chunkSize:], p)
+		n := copy(c.makeChunk(off)[off%chunkSize:], p)
 		p, off = p[n:], off+int64(n)
 	}
 }
@@ -30,7 +94,7 @@ func (c *content) write(p []byte, off int64) {
 func (c *content) read(p []byte, off int64) {
 	for len(p) > 0 {
 		var n int
-		if at := c.chunks[off/chunkSize]; at != nil {
+		if at := c.chunkAt(off); at != nil {
 			n = copy(p, at[off%chunkSize:])
 		} else {
 			n = min(len(p), int(chunkSize-off%chunkSize))
@@ -50,28 +114,19 @@ func (c *content) appendTo(buf []byte, off, end int64) []byte {
 
 // zero clears the bytes [off, end).
 func (c *content) zero(off, end int64) {
-	for off < end {
-		next := min(off-off%chunkSize+chunkSize, end)
-		switch at := &c.chunks[off/chunkSize]; {
-		case next-off == chunkSize:
-			*at = nil
-		case *at != nil:
-			clear((*at)[off%chunkSize:][:next-off])
+	c.eachChunk(off, end, func(data []byte, off int64) {
+		if len(data) == chunkSize {
+			c.groups[c.findGroup(off)].chunks[off%groupSize/chunkSize] = nil
+		} else {
+			clear(data)
 		}
-		off = next
-	}
+	})
 }
 
 // resize cuts the file, or grows it with zeros.
 func (c *content) resize(size int64) {
-	n := int((size + chunkSize - 1) / chunkSize)
 	if size < c.size {
-		c.zero(size, c.size)
-		clear(c.chunks[n:])
-		c.chunks = c.chunks[:n]
-	}
-	for len(c.chunks) < n {
-		c.chunks = append(c.chunks, nil)
+		c.zero(size, (c.size+chunkSize-1)/chunkSize*chunkSize)
 	}
 	c.size = size
 }

@@ -25,6 +25,7 @@ func (d *Disk) Crash(departed uint64) {
 
 	for _, ino := range d.dirty {
 		ino.forget()
+		ino.repairExtents()
 		ino.dirty = false
 	}
 	d.nextCrash, d.tidied = 0, 0
@@ -34,9 +35,24 @@ func (d *Disk) Crash(departed uint64) {
 	for _, e := range d.entries {
 		e.changed = 0 // numbers are given again
 		if e.live = e.durable; e.live != nil {
-			d.used += e.live.size
-			e.live.failures, e.live.noticed, e.live.gone = 0, false, 0
+			e.live.resetView()
 		}
+	}
+	if d.unix != nil {
+		d.unix.root.resetView()
+	}
+	for _, e := range d.entries {
+		if e.live != nil {
+			d.link(e.live)
+		}
+	}
+}
+
+// resetView forgets what only the incarnation that crashed knew of ino.
+func (ino *inode) resetView() {
+	ino.failures, ino.noticed, ino.links = 0, false, 0
+	if u := ino.unix; u != nil {
+		u.layoutChanged, u.inodeChanged, u.entriesSynced = 0, 0, 0
 	}
 }
 
@@ -53,13 +69,14 @@ func (d *Disk) decide() {
 	lo, hi := d.span()
 	c.cut = lo + sim.Scale(draws.At(2), hi-lo+2) // in [lo, hi+1]: nothing, or everything, is possible
 
-	for rest := d.journal; len(rest) > 0; {
-		n := 1
-		for n < len(rest) && rest[n].seq == rest[0].seq {
-			n++
+	if d.decidesByDirectory() {
+		d.decideByDirectory(&c)
+	} else {
+		for rest := d.journal; len(rest) > 0; {
+			parts := firstOperation(rest)
+			d.decideNames(&c, parts)
+			rest = rest[len(parts):]
 		}
-		d.decideNames(&c, rest[:n])
-		rest = rest[n:]
 	}
 	torn := false
 	for _, ino := range d.dirty {
@@ -284,6 +301,9 @@ func (s *settling) byUnit(unit int64) {
 		}
 		whole, some := true, false
 		for off := m.off; off < end; {
+			if m.isCut() && s.blocks == nil {
+				off = s.nextData(off, end) // a hole is zeros whether the cut reached it or not
+			}
 			next := min(off-off%unit+unit, end)
 			if m.fate == kept || m.seq < s.moment(2+uint64(off/unit)) {
 				some = true

@@ -59,6 +59,7 @@ func (d *Disk) Spoil(sector int64) bool {
 func (d *Disk) Wipe() {
 	d.void()
 	d.entries, d.journal, d.dirty, d.removed, d.used = nil, nil, nil, nil, 0
+	d.unix = nil
 	d.stats.Wiped++
 }
 

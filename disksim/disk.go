@@ -39,6 +39,8 @@ type Disk struct {
 	nextCrash    Mode     // 0: drawn from config
 	removed      []*inode // whose blocks new files get, oldest first; only if config.Stale
 	stats        Stats
+
+	unix *unixDisk // nil until it is mounted
 }
 
 // New returns an empty disk. All its draws are named by seed and id.
@@ -66,6 +68,10 @@ type change struct {
 	from, to *entry // a create has no from, a remove no to
 	ino      *inode
 	ordered  bool // no crash keeps it without the ordered ones before it
+
+	// Of a volume's Bind, whose parts have either from or to.
+	directory *inode // whose entry changes
+	carried   bool   // only the path changes, with that of a directory above
 }
 
 // apply carries out c on the medium.
@@ -78,7 +84,7 @@ func (d *Disk) apply(c *change) {
 		removed = c.to.durable
 		c.to.durable = c.ino
 	}
-	if d.config.Stale && removed != nil {
+	if d.config.Stale && removed != nil && removed.links == 0 {
 		d.recycleBlocks(removed)
 	}
 }
@@ -93,6 +99,9 @@ type syncing struct {
 	names   bool      // the directory
 	waited  bool      // the node does nothing before it is over
 	failure failure   // which it ends with; a sync that is waited for and fails is none that is on its way
+
+	namesUpto uint64 // the changes of names up to this one
+	entries   bool   // the entries of the directory ino
 }
 
 // Boot implements sim.Storage. A boot that no crash came before is the restart of a process: the page cache is still there.
@@ -139,6 +148,8 @@ func (d *Disk) Synced(token uint64, _ error) {
 	}
 	if s.names {
 		d.syncedNames(s.upto)
+	} else if d.unix != nil {
+		d.syncedVolume(&s)
 	}
 	if !s.all && !s.waited {
 		d.forgetCleanFiles()
@@ -240,11 +251,30 @@ func (d *Disk) move(c change) {
 	}
 	if to != nil {
 		to.changed = c.seq
+		if from == nil {
+			d.link(ino)
+		}
 		ino, to.live = to.live, ino
 	}
-	if ino != nil {
-		d.used -= ino.size
-		ino.gone = c.seq
+	d.unlink(ino, c.seq)
+}
+
+// link counts a new name of ino in the view.
+func (d *Disk) link(ino *inode) {
+	if ino.links++; ino.links == 1 {
+		d.used += ino.usage()
+		ino.gone, ino.wasNamed = 0, true
+	}
+}
+
+// unlink counts that ino, which may be nil, has lost a name by the change seq.
+func (d *Disk) unlink(ino *inode, seq uint64) {
+	if ino == nil {
+		return
+	}
+	if ino.links--; ino.links == 0 {
+		d.used -= ino.usage()
+		ino.gone = seq
 	}
 }
 
@@ -254,7 +284,7 @@ func (d *Disk) mutate(ino *inode, n int64) uint64 {
 		ino.dirty = true
 		d.dirty = append(d.dirty, ino)
 	}
-	if ino.gone == 0 {
+	if ino.gone == 0 && ino.unix == nil {
 		d.used += n
 	}
 	d.issued++
@@ -454,6 +484,7 @@ func (f *file) write(p []byte, off int64) error {
 		return sim.ErrVoid
 	}
 	f.live.put(f.disk.mutate(f.live, growth), p, off)
+	f.disk.makeDense(f.live)
 	return nil
 }
 
@@ -518,6 +549,7 @@ func (f *file) Truncate(size int64) error {
 		return sim.ErrVoid
 	}
 	f.live.truncate(f.disk.mutate(f.live, growth), size)
+	f.disk.makeDense(f.live)
 	return nil
 }
 

@@ -93,10 +93,11 @@ func (d *Disk) evictPages() {
 
 // rereadFromMedium has the node see what the medium has in place of what was given up.
 func (d *Disk) rereadFromMedium(ino *inode, sized bool) {
-	before := ino.size
+	before := ino.usage()
 	ino.undoAbandoned(sized)
+	ino.repairExtents()
 	if ino.gone == 0 {
-		d.used += ino.size - before
+		d.used += ino.usage() - before
 	}
 }
 

@@ -91,10 +91,14 @@ func (v *view) StartSyncNames(done sim.Timer) { v.startSync(syncing{names: true}
 
 // StartSync implements sim.OpenFile.
 func (f *openFile) StartSync(names bool, done sim.Timer) {
+	f.startFileSync(syncing{ino: f.live, names: names, by: f}, done)
+}
+
+func (f *openFile) startFileSync(s syncing, done sim.Timer) {
 	switch {
 	case f.port == nil:
 	case !f.hasUnreportedFailure():
-		f.startSync(syncing{ino: f.live, names: names, by: f}, done)
+		f.startSync(s, done)
 	default:
 		f.disk.token++
 		if f.port.StartSync(0, f.disk.token, sim.ErrIO, done) {

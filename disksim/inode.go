@@ -18,6 +18,9 @@ type inode struct {
 	abandoned bool
 	dirty     bool   // listed in Disk.dirty
 	gone      uint64 // the change that took its name from the node's view; 0 while it has one
+	links     int    // its names in the node's view
+	wasNamed  bool
+	unix      *unixInode // nil unless a volume has opened it
 
 	failures uint64 // syncs that gave up some of its mutations; not counted with KeepPages
 	noticed  bool   // somebody has been told of the last one
@@ -36,7 +39,11 @@ type mutation struct {
 	end  int64  // cutEnd for a cut
 	undo int    // where in inode.undo the bytes [off, min(end, size)) begin
 	fate fate
+	tail *content // of a long cut: holds those bytes in place of inode.undo, without the holes
 }
+
+// longCut is the number of bytes from which a cut keeps a tail.
+const longCut = 1 << 16
 
 type fate uint8
 
@@ -78,16 +85,22 @@ func (ino *inode) truncate(seq uint64, size int64) {
 func (ino *inode) record(seq uint64, off, end int64) {
 	ino.rest, ino.ripe = min(ino.rest, off), min(ino.ripe, off)
 	n := len(ino.undo)
-	if until := min(end, ino.size); until > off {
+	var tail *content
+	if until := min(end, ino.size); end == cutEnd && until-off >= longCut {
+		tail = new(content)
+		ino.eachChunk(off, until, tail.write)
+	} else if until > off {
 		ino.undo = ino.appendTo(ino.undo, off, until)
 	}
-	ino.log = append(ino.log, mutation{seq: seq, size: ino.size, off: off, end: end, undo: n})
+	ino.log = append(ino.log, mutation{seq: seq, size: ino.size, off: off, end: end, undo: n, tail: tail})
 }
 
 // revert undoes m, the newest mutation that is applied.
 func (ino *inode) revert(m *mutation) {
 	ino.resize(m.size)
-	if n := m.replaced(); n > 0 {
+	if m.tail != nil {
+		m.tail.eachChunk(m.off, m.size, ino.write)
+	} else if n := m.replaced(); n > 0 {
 		ino.write(ino.undo[m.undo:m.undo+int(n)], m.off)
 	}
 }
@@ -192,7 +205,11 @@ func (ino *inode) corrupt(off int64, mask byte) bool {
 	}
 	for i := ino.head; i < len(ino.log); i++ {
 		if m := &ino.log[i]; off >= m.off && off < m.off+m.replaced() {
-			ino.undo[m.undo+int(off-m.off)] ^= mask
+			if m.tail != nil {
+				m.tail.flip(off, mask)
+			} else {
+				ino.undo[m.undo+int(off-m.off)] ^= mask
+			}
 			return true
 		}
 	}

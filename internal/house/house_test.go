@@ -40,7 +40,8 @@ var rules = []rule{
 	{pkg: "models/journal", ours: "models/replicated wal sim", linted: true},                                // what members keep of such a log
 	{pkg: "models/*", ours: "models/replicated models/siblings models/journal wal sim clock", linted: true}, // never one another else
 	{pkg: "netsim", ours: "sim clock", linted: true},
-	{pkg: "disksim", ours: "sim clock", linted: true},
+	{pkg: "disksim", ours: "sim clock internal/volume", linted: true},
+	{pkg: "internal/volume", ours: "sim", linted: true},
 	{pkg: "nemesis", ours: "netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
 	{pkg: "checkers", ours: "sim clock internal/collect", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
 	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf", others: "github.com/klauspost/compress"},
