@@ -3,7 +3,10 @@ package files
 import (
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/internal/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -21,10 +24,9 @@ const (
 
 // File is an open file or folder. It stays usable when it is renamed, replaced or removed.
 type File struct {
-	tree  *Tree
-	node  *node
-	flags Flags
-	file  sim.OpenFile // nil for a folder, and for a given file
+	tree   *Tree
+	handle vfs.Handle
+	flags  Flags
 }
 
 // Open opens what is at path.
@@ -34,22 +36,16 @@ func (t *Tree) Open(path string, flags Flags) (*File, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !n.folder && flags&Directory != 0:
+	case !n.IsDir() && flags&Directory != 0:
 		return nil, wasi.ENOTDIR
-	case n.socket:
+	case n.Type() == linux.S_IFSOCK:
 		return nil, wasi.ENXIO
-	case n.folder && changes:
+	case n.IsDir() && changes:
 		return nil, wasi.EISDIR
-	case n.given && !n.folder && changes:
+	case t.given[n] && changes:
 		return nil, wasi.EROFS
 	}
-	f := &File{tree: t, node: n, flags: flags}
-	if !n.folder && !n.given {
-		if f.file, err = t.disk.Follow(n.diskName()); err != nil {
-			return nil, errno(err)
-		}
-		n.file = f.file // it has no name to be found by when it is removed
-	}
+	f := &File{tree: t, handle: n.Open(), flags: flags}
 	if flags&Truncate != 0 {
 		if err := f.truncate(0); err != nil {
 			return nil, err
@@ -58,87 +54,65 @@ func (t *Tree) Open(path string, flags Flags) (*File, error) {
 	return f, nil
 }
 
-func (t *Tree) openNode(path string, flags Flags) (*node, error) {
+func (t *Tree) openNode(path string, flags Flags) (*vfs.Node, error) {
 	switch {
 	case flags&Create == 0:
-		return t.findNode(path)
+		return t.lookUp(path)
 	case flags&Directory != 0:
 		return nil, wasi.EINVAL
 	}
-	p, err := t.resolveParent(path)
+	p, err := t.resolve(path)
 	switch {
 	case err != nil:
 		return nil, err
-	case p.node != nil && flags&Exclusive != 0:
+	case p.Node != nil && flags&Exclusive != 0:
 		return nil, wasi.EEXIST
-	case p.slash, p.node != nil && p.node.folder:
+	case p.Slash, p.Node != nil && p.Node.IsDir():
 		return nil, wasi.EISDIR
-	case p.node != nil:
-		return p.node, nil
+	case p.Node != nil:
+		return p.Node, nil
 	}
-	return t.create(p, t.node(p.folder, p.name, false))
-}
-
-func (t *Tree) size(n *node) int64 {
-	switch {
-	case n.folder:
-		return 0
-	case n.given:
-		return int64(len(n.text))
-	case n.file == nil:
-		var err error
-		if n.file, err = t.disk.Follow(n.diskName()); err != nil {
-			return 0
-		}
-	}
-	return n.file.Size()
+	n, err := p.Create(volume.Attributes{Mode: linux.S_IFREG | 0o644})
+	return n, errno(err)
 }
 
 // Info describes the file, with the last name that it had.
-func (f *File) Info() Info { return f.tree.info(f.node) }
+func (f *File) Info() Info { return f.tree.info(f.handle.Node) }
 
 // Path is where the file is now, for paths that start at an open folder. ENOENT if it was removed.
 func (f *File) Path() (string, error) {
-	switch {
-	case f.node.gone:
+	if f.handle.IsRemoved() {
 		return "", wasi.ENOENT
-	case f.node.parent == nil:
-		return "", nil
 	}
-	return f.node.parent.pathTo(f.node.name), nil
+	return f.handle.Path(), nil
 }
 
 // Is reports whether both are the same file, however each was opened.
-func (f *File) Is(other *File) bool { return f.node == other.node }
+func (f *File) Is(other *File) bool { return f.handle.Node == other.handle.Node }
 
 // Writable reports whether the file was opened for writing.
 func (f *File) Writable() bool { return f.flags&Write != 0 }
 
 // Size is the number of bytes in the file.
-func (f *File) Size() int64 {
-	if f.file != nil {
-		return f.file.Size()
-	}
-	return f.tree.size(f.node)
-}
+func (f *File) Size() int64 { return f.handle.Size() }
 
 // ReadAt fills b from off on, and returns how many bytes there were: fewer, without an error, at the end of the file.
 func (f *File) ReadAt(b []byte, off int64) (int, error) {
 	switch {
-	case f.node.folder:
+	case f.handle.IsDir():
 		return 0, wasi.EISDIR
 	case off < 0:
 		return 0, wasi.EINVAL
-	case f.node.given:
-		return copy(b, f.node.text[min(off, int64(len(f.node.text))):]), nil
 	}
 	f.settle()
-	n, err := f.file.ReadAt(b, off)
+	n, err := f.handle.ReadAt(b, off)
 	return n, errno(err)
 }
 
+func (f *File) isOnDisk() bool { return !f.handle.IsDir() && !f.handle.IsProvided() }
+
 func (f *File) settle() {
-	if f.file != nil && f.tree.Settle != nil {
+	if f.isOnDisk() && f.tree.Settle != nil {
 		f.tree.Settle(f)
 	}
 }
@@ -154,12 +128,11 @@ func (f *File) WriteAt(b []byte, off int64) (int, error) {
 		return 0, nil
 	}
 	if f.flags&Append != 0 {
-		off = f.file.Size()
+		off = f.handle.Size()
 	}
-	if err := f.file.WriteAt(b, off); err != nil {
+	if _, err := f.handle.WriteAt(b, off, volume.WriteNothing); err != nil {
 		return 0, errno(err)
 	}
-	f.tree.touch(f.node)
 	if f.tree.Written != nil {
 		f.tree.Written(f, b, off)
 	}
@@ -176,11 +149,15 @@ func (f *File) Truncate(size int64) error {
 
 func (f *File) truncate(size int64) error {
 	f.settle()
-	old := f.file.Size()
-	if err := f.file.Truncate(size); err != nil {
+	old := f.handle.Size()
+	if size > old { // files of this package have no holes that are free of charge
+		if err := f.handle.Allocate(volume.Extent{Off: old, End: size}); err != nil {
+			return errno(err)
+		}
+	}
+	if err := f.handle.Truncate(size); err != nil {
 		return errno(err)
 	}
-	f.tree.touch(f.node)
 	if size < old && f.tree.Written != nil {
 		f.tree.Written(f, nil, size)
 	}
@@ -194,11 +171,11 @@ func (f *File) StartSync(done sim.Timer) {
 	for _, failed := range f.tree.failed {
 		failed.settle() // what it shows may change now
 	}
-	if f.file == nil {
-		f.tree.disk.StartSyncNames(done)
-	} else {
-		f.file.StartSync(!f.tree.Strict, done)
+	scope := volume.AllNames
+	if f.tree.Strict && !f.handle.IsDir() {
+		scope = volume.NoNames
 	}
+	f.handle.StartSync(scope, done)
 	for _, failed := range f.tree.failed {
 		failed.tellAll()
 	}
@@ -207,11 +184,11 @@ func (f *File) StartSync(done sim.Timer) {
 // SyncResult returns the outcome of the sync that ended with done.
 func (f *File) SyncResult(done sim.Timer) error {
 	f.settle()
-	err := f.tree.disk.SyncResult(done)
+	err := vfs.Errno(f.tree.disk.SyncResult(done))
 	switch {
 	case err == nil:
 		f.tree.failed = nil
-	case f.file != nil && !slices.Contains(f.tree.failed, f):
+	case f.isOnDisk() && !slices.Contains(f.tree.failed, f):
 		// The file may be what it was before: from now on, or as soon as another sync begins.
 		f.tree.failed = append(f.tree.failed, f)
 		f.tellAll()
@@ -224,14 +201,14 @@ func (f *File) tellAll() {
 	if f.tree.Written == nil {
 		return
 	}
-	b := make([]byte, f.file.Size())
-	n, _ := f.file.ReadAt(b, 0)
+	b := make([]byte, f.handle.Size())
+	n, _ := f.handle.ReadAt(b, 0)
 	f.tree.Written(f, b[:n], 0)
 	f.tree.Written(f, nil, int64(n))
 }
 
 // Close ends the file's lock, if it has one.
-func (f *File) Close() { f.unlock() }
+func (f *File) Close() { f.handle.ReleaseLocks(&f.handle) }
 
 // Lock is how an open file locks what it has open. The numbers are those of flock.
 type Lock uint8
@@ -244,30 +221,18 @@ const (
 
 // Lock takes, changes or gives up the file's lock. It does not wait: EAGAIN says that another open file is in the way.
 func (f *File) Lock(how Lock) error {
-	n := f.node
-	if how == Unlock {
-		f.unlock()
-		return nil
-	}
-	if how != LockShared && how != LockExclusive {
+	lock := vfs.Lock{Owner: &f.handle, Flock: true, Extent: vfs.WholeFile}
+	switch how {
+	case LockShared:
+		lock.Kind = vfs.Shared
+	case LockExclusive:
+		lock.Kind = vfs.Exclusive
+	case Unlock:
+	default:
 		return wasi.EINVAL
 	}
-	mine := slices.Contains(n.locks, f)
-	others := len(n.locks) > 1 || len(n.locks) == 1 && !mine
-	if others && (n.exclude || how == LockExclusive) {
+	if !f.handle.SetLock(lock) {
 		return wasi.EAGAIN
 	}
-	if !mine {
-		n.locks = append(n.locks, f)
-	}
-	n.exclude = how == LockExclusive
 	return nil
-}
-
-func (f *File) unlock() {
-	n := f.node
-	if i := slices.Index(n.locks, f); i >= 0 {
-		n.locks = slices.Delete(n.locks, i, i+1)
-		n.exclude = false
-	}
 }

@@ -8,15 +8,16 @@
 package files
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
-	"io"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/internal/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -33,10 +34,10 @@ type Tree struct {
 	// cut or synced.
 	Settle func(f *File)
 
-	disk   sim.FileSystem
-	root   *node
-	last   uint64            // the last inode number
-	now    func() clock.Time // nil: it is always 0
+	disk   sim.Disk
+	fs     *vfs.FS
+	given  map[*vfs.Node]bool // by the host, with the directories above
+	now    func() clock.Time  // nil: it is always 0
 	booted clock.Time
 	failed []*File // whose sync failed, until one succeeds
 }
@@ -44,60 +45,26 @@ type Tree struct {
 // New returns the tree that disk has, which must be a sim.FileSystem. Given are files that the host provides, by path; the
 // program cannot change them. There is always a folder "tmp".
 func New(disk sim.Disk, given map[string]string) *Tree {
-	system, ok := disk.(sim.FileSystem)
-	if !ok {
-		panic(fmt.Sprintf("files: a %T is not a sim.FileSystem", disk))
-	}
-	t := &Tree{disk: system}
-	t.root = t.node(nil, "", true)
-	t.root.given = true
-	t.addHostFile("tmp", true, "")
+	t := &Tree{disk: disk, given: map[*vfs.Node]bool{}}
+	t.fs = vfs.New(disk, vfs.Config{Now: t.readClock})
+	t.markGiven(t.fs.Provide("tmp", linux.S_IFDIR|linux.S_ISVTX|0o777, ""))
 	for _, path := range slices.Sorted(maps.Keys(given)) {
-		t.addHostFile(path, false, given[path])
-	}
-	for _, name := range disk.List("") {
-		t.addDiskFile(name)
+		t.markGiven(t.fs.Provide(path, linux.S_IFREG|0o644, given[path]))
 	}
 	return t
 }
 
-// addHostFile adds a file or folder of the host, with the folders above it.
-func (t *Tree) addHostFile(path string, folder bool, text string) {
-	at := t.root
-	parts := strings.Split(strings.Trim(path, "/"), "/")
-	for i, name := range parts {
-		next := at.child(name)
-		if next == nil {
-			next = t.node(at, name, folder || i < len(parts)-1)
-			next.given = true
-			at.add(next)
-		}
-		at = next
+func (t *Tree) markGiven(n *vfs.Node) {
+	for ; n != nil; n = n.Parent() {
+		t.given[n] = true
 	}
-	at.text = text
 }
 
-// addDiskFile adds what the disk has under a name. What lies where the host gives something else stays hidden.
-func (t *Tree) addDiskFile(name string) {
-	path, socket := strings.CutSuffix(name, socketMark)
-	path, folder := strings.CutSuffix(path, "/")
-	at := t.root
-	for {
-		first, rest, more := strings.Cut(path, "/")
-		next := at.child(first)
-		if next == nil {
-			next = t.node(at, first, more || folder)
-			next.socket = socket && !more
-			at.add(next)
-			if more { // the folder is not on the disk: somebody else has put a file there
-				_ = t.disk.Change(sim.Move{To: next.diskName()})
-			}
-		}
-		if !more || !next.folder {
-			return
-		}
-		at, path = next, rest
+func (t *Tree) readClock() int64 {
+	if t.now == nil {
+		return 0
 	}
+	return int64(t.now())
 }
 
 // Info describes a file or folder.
@@ -107,8 +74,8 @@ type Info struct {
 	Folder bool
 	Socket bool
 	Size   int64
-	// Modified is when the content, or what a folder has in it, was last changed. The disk does not keep it: what is there at
-	// boot has the time of the boot.
+	// Modified is when the content, or what a folder has in it, was last changed. What was changed without a clock has the
+	// time of the boot.
 	Modified clock.Time
 }
 
@@ -117,20 +84,19 @@ func (t *Tree) SetClock(now func() clock.Time) { t.now, t.booted = now, now() }
 
 // SetModified sets the time that Stat tells.
 func (t *Tree) SetModified(path string, at clock.Time) error {
-	n, err := t.findNode(path)
+	n, err := t.lookUp(path)
 	switch {
 	case err != nil:
 		return err
-	case n.given && !n.folder:
+	case t.given[n] && !n.IsDir():
 		return wasi.EROFS
 	}
-	n.modified, n.touched = at, true
-	return nil
+	return errno(n.ChangeAttributes(func(a *volume.Attributes) { a.Modified = int64(at) }))
 }
 
 // Stat describes what is at path.
 func (t *Tree) Stat(path string) (Info, error) {
-	n, err := t.findNode(path)
+	n, err := t.lookUp(path)
 	if err != nil {
 		return Info{}, err
 	}
@@ -139,180 +105,121 @@ func (t *Tree) Stat(path string) (Info, error) {
 
 // List describes what is in a folder, sorted by name.
 func (t *Tree) List(folder *File) []Info {
-	infos := make([]Info, len(folder.node.children))
-	for i, n := range folder.node.children {
-		infos[i] = t.info(n)
+	entries := folder.handle.Entries()
+	infos := make([]Info, len(entries))
+	for i, e := range entries {
+		infos[i] = t.info(e.Node)
+		infos[i].Name = e.Name
 	}
 	return infos
 }
 
-func (t *Tree) info(n *node) Info {
-	info := Info{Name: n.name, Inode: n.inode, Folder: n.folder, Socket: n.socket, Size: t.size(n), Modified: t.booted}
-	if n.touched {
-		info.Modified = n.modified
+func (t *Tree) info(n *vfs.Node) Info {
+	return Info{
+		Name: n.Name(), Inode: n.Number, Folder: n.IsDir(), Socket: n.Type() == linux.S_IFSOCK, Size: n.Size(),
+		Modified: cmp.Or(clock.Time(n.Modified), t.booted),
 	}
-	return info
 }
 
-// touch says that n is modified now.
-func (t *Tree) touch(n *node) {
-	if t.now != nil {
-		n.modified, n.touched = t.now(), true
-	}
+func (t *Tree) lookUp(path string) (*vfs.Node, error) {
+	n, err := t.fs.Lookup(t.fs.Root, "/"+path, vfs.Follow)
+	return n, errno(err)
+}
+
+func (t *Tree) resolve(path string) (vfs.Place, error) {
+	p, err := t.fs.Resolve(t.fs.Root, "/"+path, vfs.NoFollow)
+	return p, errno(err)
 }
 
 // Mkdir makes a folder.
 func (t *Tree) Mkdir(path string) error {
-	p, err := t.resolveParent(path)
-	switch {
-	case err != nil:
-		return err
-	case p.node != nil:
-		return wasi.EEXIST
+	p, err := t.resolve(path)
+	if err == nil {
+		_, err = p.Create(volume.Attributes{Mode: linux.S_IFDIR | 0o755})
 	}
-	_, err = t.create(p, t.node(p.folder, p.name, true))
-	return err
+	return errno(err)
 }
 
 // MakeSocket makes the file of a Unix socket. It is there until somebody removes it, also after a crash.
 func (t *Tree) MakeSocket(path string) (Info, error) {
-	p, err := t.resolveParent(path)
+	p, err := t.resolve(path)
 	switch {
 	case err != nil:
 		return Info{}, err
-	case p.node != nil:
-		return Info{}, wasi.EEXIST
-	case p.slash:
+	case p.Node == nil && p.Slash:
 		return Info{}, wasi.EISDIR
 	}
-	n := t.node(p.folder, p.name, false)
-	n.socket = true
-	_, err = t.create(p, n)
-	return t.info(n), err
+	n, err := p.Create(volume.Attributes{Mode: linux.S_IFSOCK | 0o755})
+	if err != nil {
+		return Info{}, errno(err)
+	}
+	return t.info(n), nil
 }
 
 // Rmdir removes an empty folder.
 func (t *Tree) Rmdir(path string) error {
-	p, err := t.resolveParent(path)
-	switch n := p.node; {
+	p, err := t.resolve(path)
+	switch {
 	case err != nil:
 		return err
-	case n == nil:
-		return wasi.ENOENT
-	case !n.folder:
-		return wasi.ENOTDIR
-	case p.folder == nil:
-		return wasi.EINVAL
-	case len(n.children) > 0:
-		return wasi.ENOTEMPTY
+	case t.given[p.Node] && p.Node != t.fs.Root && p.Node.IsDir() && len(p.Node.Entries()) == 0:
+		return wasi.EROFS
 	}
-	return t.remove(p.node)
+	return errno(p.Rmdir())
 }
 
 // Unlink removes a file. Whoever has it open can go on using it.
 func (t *Tree) Unlink(path string) error {
-	p, err := t.resolveParent(path)
-	switch n := p.node; {
+	p, err := t.resolve(path)
+	switch {
 	case err != nil:
 		return err
-	case n == nil:
-		return wasi.ENOENT
-	case n.folder:
-		return wasi.EISDIR
-	case p.slash:
-		return wasi.ENOTDIR
+	case t.given[p.Node] && !p.Node.IsDir():
+		return wasi.EROFS
 	}
-	return t.remove(p.node)
+	return errno(p.Unlink())
 }
 
 // Rename moves a file, or a folder with all that is below it. It replaces a file by a file, and an empty folder by a folder.
 func (t *Tree) Rename(from, to string) error {
-	source, err := t.resolveParent(from)
+	source, err := t.resolve(from)
 	if err != nil {
 		return err
 	}
-	target, err := t.resolveParent(to)
-	if err != nil {
+	target, err := t.resolve(to)
+	switch n, old := source.Node, target.Node; {
+	case err != nil:
 		return err
-	}
-	n, old := source.node, target.node
-	switch {
-	case n == nil:
-		return wasi.ENOENT
-	case source.folder == nil || target.folder == nil:
+	case n == t.fs.Root || n != nil && old == t.fs.Root:
 		return wasi.EINVAL
-	case !n.folder && (source.slash || target.slash):
-		return wasi.ENOTDIR
-	case n == old:
-		return nil
-	case target.folder.isBelow(n):
-		return wasi.EINVAL
-	case old != nil && n.folder && !old.folder:
-		return wasi.ENOTDIR
-	case old != nil && !n.folder && old.folder:
+	case n != nil && old != nil && !n.IsDir() && old.IsDir() && !source.Slash && !target.Slash:
 		return wasi.EISDIR
-	case old != nil && len(old.children) > 0:
-		return wasi.ENOTEMPTY
-	case n.hasGiven() || old != nil && old.given:
+	case n != nil && n != old && (t.given[n] || t.given[old]):
 		return wasi.EROFS
 	}
-	name := target.folder.pathTo(target.name) + n.mark()
-	if err := t.disk.Change(n.appendRenames(nil, n.diskName(), name)...); err != nil {
-		return errno(err)
-	}
-	if old != nil {
-		old.detachFromParent()
-	}
-	t.touch(n.parent)
-	n.detachFromParent()
-	n.name, n.parent = target.name, target.folder
-	n.parent.add(n)
-	t.touch(n.parent)
-	return nil
+	return errno(vfs.Rename(source, target, vfs.Replace))
 }
 
-// Link is not supported: a file of a sim.Disk has one name.
+// Link is not supported.
 func (t *Tree) Link(_, _ string) error { return wasi.ENOTSUP }
 
 // Symlink is not supported.
 func (t *Tree) Symlink(_, _ string) error { return wasi.ENOTSUP }
 
-func (t *Tree) create(p place, n *node) (*node, error) {
-	if err := t.disk.Change(sim.Move{To: n.diskName()}); err != nil {
-		return nil, errno(err)
-	}
-	p.folder.add(n)
-	t.touch(p.folder)
-	t.touch(n)
-	return n, nil
+var fromLinux = map[linux.Errno]wasi.Errno{
+	linux.EBUSY: wasi.EINVAL, linux.EEXIST: wasi.EEXIST, linux.EFBIG: wasi.EFBIG, linux.EINVAL: wasi.EINVAL, linux.EISDIR: wasi.EISDIR,
+	linux.ENAMETOOLONG: wasi.EINVAL, linux.ENOENT: wasi.ENOENT, linux.ENOSPC: wasi.ENOSPC, linux.ENOTDIR: wasi.ENOTDIR,
+	linux.ENOTEMPTY: wasi.ENOTEMPTY, linux.EROFS: wasi.EROFS,
 }
 
-func (t *Tree) remove(n *node) error {
-	if n.given {
-		return wasi.EROFS
-	}
-	if err := t.disk.Change(sim.Move{From: n.diskName()}); err != nil {
-		return errno(err)
-	}
-	t.touch(n.parent)
-	n.detachFromParent()
-	return nil
-}
-
-// errno is an error of the disk as a program gets it.
+// errno translates an error of package vfs.
 func errno(err error) error {
-	var known wasi.Errno
-	switch {
-	case err == nil, err == io.EOF:
+	if err == nil {
 		return nil
-	case errors.As(err, &known):
-		return known
-	case errors.Is(err, sim.ErrNotExist):
-		return wasi.ENOENT
-	case errors.Is(err, sim.ErrDiskFull):
-		return wasi.ENOSPC
-	case errors.Is(err, sim.ErrReadOnly):
-		return wasi.EROFS
 	}
-	return wasi.EIO
+	var known linux.Errno
+	if errors.As(err, &known) {
+		return cmp.Or(fromLinux[known], wasi.EIO)
+	}
+	return err
 }

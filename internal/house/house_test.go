@@ -63,7 +63,8 @@ var rules = []rule{
 	{pkg: "guest/wasi", linted: true},
 	{pkg: "guest/tcp", ours: "guest/wasi sim", linted: true},
 	{pkg: "guest/udp", ours: "guest/wasi sim", linted: true},
-	{pkg: "guest/files", ours: "guest/wasi sim clock", linted: true},
+	{pkg: "guest/internal/vfs", ours: "guest/internal/linux internal/volume sim", linted: true},
+	{pkg: "guest/files", ours: "guest/internal/linux guest/internal/vfs guest/wasi internal/volume sim clock", linted: true},
 	{pkg: "guest/internal/linux", linted: true},
 	{pkg: "guest/internal/kernel", ours: "guest/internal/linux guest/files guest/tcp guest/udp guest/wasi sim clock"}, // never WebAssembly
 	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                                      // which only its tests import

@@ -94,17 +94,11 @@ type Attributes struct {
 	UID, GID uint32
 	Device   uint64 // of a device file
 
-	Accessed, Modified, Changed, Born Time
+	Accessed, Modified, Changed, Born int64 // nanoseconds since 1970
 
 	Target   string // of a symbolic link
 	Extended []ExtendedAttribute
 }
-
-// Time is a time since 1970. Files may have times that nanoseconds in an int64 cannot express.
-type Time struct{ Sec, Nsec int64 }
-
-// After reports whether t is later than u.
-func (t Time) After(u Time) bool { return t.Sec > u.Sec || t.Sec == u.Sec && t.Nsec > u.Nsec }
 
 // ExtendedAttribute is a value of setxattr.
 type ExtendedAttribute struct{ Name, Value string }

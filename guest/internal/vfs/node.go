@@ -1,0 +1,233 @@
+package vfs
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// Node is an inode: a file of any type, whatever its names are.
+type Node struct {
+	*volume.Attributes // change them through ChangeAttributes only
+	Mount              *Mount
+
+	// Populate, if set, fills a directory when it is first looked into, or each time if Volatile is set.
+	Populate func(dir *Node)
+	Volatile bool
+	// Generate, if set, returns the content of a virtual file.
+	Generate func() string
+	// Jump, if set, is where a symbolic link leads, whatever its target says, as in /proc/self/fd.
+	Jump *Node
+
+	file volume.File // nil while only the host provides it
+	text string      // the content until then
+
+	links  int   // its names
+	parent *Node // with name, its latest place; nil for the root
+	name   string
+
+	entries        []Entry // of a directory, sorted by name
+	subdirectories int
+
+	locks []Lock
+}
+
+// Entry is a name in a directory.
+type Entry struct {
+	Name string
+	Node *Node
+}
+
+func (m *Mount) newNode(file volume.File) *Node {
+	return &Node{Attributes: file.Attributes(), Mount: m, file: file}
+}
+
+// Type returns the bits of the mode that tell the file's type.
+func (n *Node) Type() uint32 { return n.Mode & linux.S_IFMT }
+
+func (n *Node) IsDir() bool     { return n.Type() == linux.S_IFDIR }
+func (n *Node) IsRegular() bool { return n.Type() == linux.S_IFREG }
+func (n *Node) IsSymlink() bool { return n.Type() == linux.S_IFLNK }
+
+// IsRemoved reports whether the file has no name.
+func (n *Node) IsRemoved() bool { return n.links == 0 }
+
+// Parent and Name return the latest place of the file. The root has none.
+func (n *Node) Parent() *Node { return n.parent }
+func (n *Node) Name() string  { return n.name }
+
+// Path returns the latest path of the file, without the leading slash.
+func (n *Node) Path() string {
+	if n.parent == nil {
+		return ""
+	}
+	return n.parent.pathTo(n.name)
+}
+
+// pathTo returns the path of a name in the directory n.
+func (n *Node) pathTo(name string) string {
+	for ; n.parent != nil; n = n.parent {
+		name = n.name + "/" + name
+	}
+	return name
+}
+
+// markOf is what the disk has behind the path of a file, so that its names alone tell the types.
+func markOf(mode uint32) string {
+	switch mode & linux.S_IFMT {
+	case linux.S_IFDIR:
+		return "/"
+	case linux.S_IFSOCK:
+		return socketMark
+	}
+	return ""
+}
+
+// isBelow reports whether the directory n is top, or somewhere in it.
+func (n *Node) isBelow(top *Node) bool {
+	for ; n != nil; n = n.parent {
+		if n == top {
+			return true
+		}
+	}
+	return false
+}
+
+// Entries returns the entries of a directory, sorted by name. The result is valid until the directory changes.
+func (n *Node) Entries() []Entry {
+	if populate := n.Populate; populate != nil {
+		if n.Populate = nil; n.Volatile {
+			n.entries, n.subdirectories = nil, 0
+		}
+		if populate(n); n.Volatile {
+			n.Populate = populate
+		}
+	}
+	return n.entries
+}
+
+func (n *Node) search(name string) (int, bool) {
+	return slices.BinarySearchFunc(n.Entries(), name, func(e Entry, name string) int { return strings.Compare(e.Name, name) })
+}
+
+// child returns the file that a directory has under a name, or nil.
+func (n *Node) child(name string) *Node {
+	if i, ok := n.search(name); ok {
+		return n.entries[i].Node
+	}
+	return nil
+}
+
+func (n *Node) attach(name string, child *Node) {
+	i, _ := n.search(name)
+	n.entries = slices.Insert(n.entries, i, Entry{name, child})
+	child.links++
+	child.parent, child.name = n, name
+	if child.IsDir() {
+		n.subdirectories++
+	}
+}
+
+func (n *Node) detach(name string) {
+	i, _ := n.search(name)
+	child := n.entries[i].Node
+	n.entries = slices.Delete(n.entries, i, i+1)
+	child.links--
+	if child.IsDir() {
+		n.subdirectories--
+	}
+}
+
+// Listed is an entry with its place in the order of a directory. A place stays valid while other entries come and go.
+type Listed struct {
+	Entry
+	Place int64 // positive
+}
+
+// List returns the entries of a directory, with "." and "..", in an order that depends on the seed and the names, as ext4's does.
+func (n *Node) List(seed uint64) []Listed {
+	entries := n.Entries()
+	list := append(make([]Listed, 0, len(entries)+2), Listed{Entry{".", n}, 1}, Listed{Entry{"..", cmp.Or(n.parent, n)}, 2})
+	for _, e := range entries {
+		list = append(list, Listed{e, 3 + int64(sim.Mix(seed^hashName(e.Name))>>2)})
+	}
+	slices.SortStableFunc(list, func(a, b Listed) int { return cmp.Compare(a.Place, b.Place) })
+	return list
+}
+
+// StillHas reports whether a directory still has an entry that List returned.
+func (n *Node) StillHas(e Entry) bool {
+	return n.Volatile || e.Name == "." || e.Name == ".." || n.child(e.Name) != nil
+}
+
+// Links returns st_nlink.
+func (n *Node) Links() int {
+	if n.IsDir() && n.links > 0 {
+		n.Entries()
+		return 2 + n.subdirectories
+	}
+	return n.links
+}
+
+// ChangeAttributes lets change modify the file's attributes, and sets its ctime.
+func (n *Node) ChangeAttributes(change func(*volume.Attributes)) error {
+	if err := n.prepareChange(); err != nil {
+		return err
+	}
+	if err := n.file.NoteAttributeChange(); err != nil {
+		return Errno(err)
+	}
+	change(n.Attributes)
+	n.Changed = n.now()
+	return nil
+}
+
+func (n *Node) now() int64 { return n.Mount.fs.config.Now() }
+
+// noteModified sets the times of a change of content.
+func (n *Node) noteModified() {
+	n.Modified = n.now()
+	n.Changed = n.Modified
+}
+
+// NoteAccess sets the atime as Linux does by default, with relatime: only at the first access since a change.
+func (n *Node) NoteAccess() {
+	if n.Accessed <= max(n.Modified, n.Changed) {
+		n.Accessed = n.now()
+	}
+}
+
+// IsProvided reports whether the host provides the file, and the program has not changed it.
+func (n *Node) IsProvided() bool { return n.file == nil }
+
+// prepareChange copies a file that the host provides to its volume, after the directories above it.
+func (n *Node) prepareChange() error {
+	switch {
+	case n.Mount.Kind == Virtual:
+		return linux.EPERM
+	case n.file != nil:
+		return nil
+	}
+	if err := n.parent.prepareChange(); err != nil {
+		return err
+	}
+	file := n.Mount.volume.Install(n.Path()+markOf(n.Mode), n.text)
+	*file.Attributes() = *n.Attributes
+	n.file, n.Attributes, n.text = file, file.Attributes(), ""
+	return nil
+}
+
+// prepareMove is prepareChange for a file and all that is below it.
+func (n *Node) prepareMove() error {
+	err := n.prepareChange()
+	for _, e := range n.Entries() {
+		if err == nil {
+			err = e.Node.prepareMove()
+		}
+	}
+	return err
+}
