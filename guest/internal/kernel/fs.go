@@ -1,37 +1,225 @@
 package kernel
 
 import (
+	"maps"
+	"path"
+	"strings"
+	"time"
+
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/internal/volume"
 )
 
-// STUB: the hooks that the core and the sockets need of the file system.
+// fileSystem is the file tree of a machine, with the syncs that are under way.
+type fileSystem struct {
+	*vfs.FS
+	machine *Machine
+	shm     *vfs.Node // /dev/shm; nil until it is needed
+	bootID  string    // empty until it is read
 
-type fileSystem struct{}
+	syncs    []*pendingSync
+	lastSync uint64 // the key of the latest sync's timer
+}
 
-// newFileSystem mounts the disk. /etc/hosts comes from m.config.Name, m.config.Hosts and Address; see defaultFiles at 4926a25.
-func newFileSystem(*Machine) *fileSystem { return &fileSystem{} }
+// newFileSystem mounts the disk, and adds the files that every machine has.
+func newFileSystem(m *Machine) *fileSystem {
+	fs := &fileSystem{machine: m}
+	config := vfs.Config{Now: fs.now, ProvidedAt: epoch - int64(24*time.Hour)}
+	if m.config.POSIX {
+		config.Rules = vfs.POSIX
+	}
+	fs.FS = vfs.New(m.Disk(), config)
+	if fs.Root.Device == 0 {
+		// The root is no device, so the field is free to keep the seed of the order of directories over reboots.
+		fs.Root.Device = m.Rand().Uint64() | 1
+	}
+	fs.provideSystemFiles()
+	fs.ProvideFiles(m.config.Files)
+	fs.mountDevices()
+	fs.mountProc()
+	fs.mountSys()
+	return fs
+}
 
-// handleTimer takes a timer of the node, such as the end of a sync.
-func (*fileSystem) handleTimer(sim.Timer) {}
+func (fs *fileSystem) now() int64 {
+	if p := fs.machine.process; p != nil {
+		return p.Realtime()
+	}
+	return unixTime(fs.machine.Now())
+}
 
-// processFiles is a process's working directory, umask and memory maps.
-type processFiles struct{}
+// processFiles is the state of a process that concerns files.
+type processFiles struct {
+	process    *Process
+	cwd        *vfs.Node
+	umask      uint32
+	executable string
+	maps       addressSpace
+	fifos      map[*vfs.Node]*fifo // that are open
+	locked     []*vfs.Node         // the files on which it has locks, and some on which it had
+	watchers   []*inotify
+	lastCookie uint32 // pairs the two events of a rename
+}
 
-// newProcessFiles takes the working directory from PWD in p.exec.Env. Opening a path in p.exec.Devices gives newOutputStream(device()).
-func newProcessFiles(*Process) *processFiles { return &processFiles{} }
+// newProcessFiles takes the working directory from PWD, and provides it if it does not exist.
+func newProcessFiles(p *Process) *processFiles {
+	f := &processFiles{process: p, cwd: p.fs.Root, umask: 0o022, maps: addressSpace{process: p}, executable: "/usr/local/bin/program"}
+	for _, variable := range p.exec.Env {
+		if dir, ok := strings.CutPrefix(variable, "PWD="); ok {
+			if n := p.fs.ensure(dir, directoryMode); n != nil && n.IsDir() {
+				f.cwd = n
+			}
+		}
+	}
+	if len(p.exec.Args) > 0 {
+		f.executable = path.Join("/usr/local/bin", path.Base(p.exec.Args[0]))
+	}
+	p.fs.ensure(f.executable, linux.S_IFREG|0o755)
+	return f
+}
 
-// tick is called whenever the process is about to wait, for write-back.
-func (*processFiles) tick() {}
+// ensure returns the file at a path, after providing an empty one if there is none. It is nil if that is impossible.
+func (fs *fileSystem) ensure(name string, mode uint32) *vfs.Node {
+	if n, err := fs.Lookup(fs.Root, name, vfs.Follow); err == nil {
+		return n
+	}
+	return fs.Provide(path.Clean("/"+name), mode, "")
+}
 
-// close is called at the end of the process, before its descriptors are closed. p.Over() tells that the machine has crashed.
-func (*processFiles) close() {}
+// tick is called whenever the process is about to wait.
+func (f *processFiles) tick() { f.maps.maybeWriteBack() }
+
+// close is called at the end of the process, before its descriptors are closed. The page cache keeps what it stored in memory maps.
+func (f *processFiles) close() {
+	if !f.process.Over() {
+		f.maps.writeBackAll()
+	}
+	// The tree outlives the process, and a mapping or a blocked call may keep a file from being closed.
+	for _, n := range f.locked {
+		n.ReleaseAllLocks()
+	}
+}
 
 // createSocketFile creates the file of a Unix socket, and returns its inode number. EEXIST if the name is taken.
-func (*processFiles) createSocketFile(string) (uint64, error) { return 0, linux.ENOSYS }
+func (f *processFiles) createSocketFile(name string) (uint64, error) {
+	place, err := f.process.fs.Resolve(f.cwd, name, vfs.NoFollow)
+	if err != nil {
+		return 0, err
+	}
+	n, err := f.create(place, volume.Attributes{Mode: linux.S_IFSOCK | 0o777&^f.umask})
+	if err != nil {
+		return 0, err
+	}
+	return socketFileID(n), nil
+}
 
 // findSocketFile returns the inode number of the file at a path, following symbolic links.
-func (*processFiles) findSocketFile(string) (uint64, error) { return 0, linux.ENOSYS }
+func (f *processFiles) findSocketFile(name string) (uint64, error) {
+	n, err := f.process.fs.Lookup(f.cwd, name, vfs.Follow)
+	if err != nil {
+		return 0, err
+	}
+	return socketFileID(n), nil
+}
 
-// Memory maps take their addresses from c.memory.Grow, and keep a free list.
-var fileCalls = handlers{}
+// socketFileID is the inode number, made unique over all mounts.
+func socketFileID(n *vfs.Node) uint64 { return n.Number | n.Mount.Device<<50 }
+
+func (f *processFiles) create(place vfs.Place, a volume.Attributes) (*vfs.Node, error) {
+	n, err := place.Create(a)
+	if err == nil {
+		f.notifyEntry(place, n, linux.IN_CREATE, 0)
+	}
+	return n, err
+}
+
+// pathArgument says where a call has a path, and the descriptor of the directory at which a relative one starts.
+type pathArgument struct{ dir, path int }
+
+// inCwd is the path in argument i of a call without a directory, and inDir the one that follows the directory in argument i.
+func inCwd(i int) pathArgument { return pathArgument{-1, i} }
+func inDir(i int) pathArgument { return pathArgument{i, i + 1} }
+
+// readPath returns a path, and the file at which it starts.
+func (c *call) readPath(arg pathArgument) (start *vfs.Node, name string, err error) {
+	if name, err = c.string(arg.path); err != nil {
+		return nil, "", err
+	}
+	if arg.dir < 0 || c.int32(arg.dir) == linux.AT_FDCWD || strings.HasPrefix(name, "/") {
+		return c.files.cwd, name, nil
+	}
+	start, err = c.descriptorNode(arg.dir)
+	return start, name, err
+}
+
+// descriptorNode returns the inode of the descriptor in argument i.
+func (c *call) descriptorNode(i int) (*vfs.Node, error) {
+	if _, err := c.file(i); err != nil {
+		return nil, err
+	}
+	return c.nodeOf(c.int32(i)), nil
+}
+
+// resolve returns the place to which a path leads, without following a symbolic link there.
+func (c *call) resolve(arg pathArgument) (vfs.Place, error) {
+	start, name, err := c.readPath(arg)
+	if err != nil {
+		return vfs.Place{}, err
+	}
+	return c.fs.Resolve(start, name, vfs.NoFollow)
+}
+
+// findNode returns the file at a path. Of flags, it obeys AT_SYMLINK_NOFOLLOW and AT_EMPTY_PATH.
+func (c *call) findNode(arg pathArgument, flags int32) (*vfs.Node, error) {
+	start, name, err := c.readPath(arg)
+	if err != nil || name == "" && flags&linux.AT_EMPTY_PATH != 0 {
+		return start, err
+	}
+	return c.fs.Lookup(start, name, flags&linux.AT_SYMLINK_NOFOLLOW == 0)
+}
+
+// nodeHandler is a system call whose first arguments name a file. The following functions make handlers of it.
+type nodeHandler func(c *call, n *vfs.Node) (int64, error)
+
+func onPath(flags int32, h nodeHandler) handler {
+	return func(c *call) (int64, error) { return c.runOnPath(inCwd(0), flags, h) }
+}
+
+// onPathAt takes a directory and a path, and flags from argument i, of which those in valid may be set.
+func onPathAt(i int, valid int32, h nodeHandler) handler {
+	return func(c *call) (int64, error) {
+		if c.int32(i)&^valid != 0 {
+			return 0, linux.EINVAL
+		}
+		return c.runOnPath(inDir(0), c.int32(i), h)
+	}
+}
+
+func (c *call) runOnPath(arg pathArgument, flags int32, h nodeHandler) (int64, error) {
+	n, err := c.findNode(arg, flags)
+	if err != nil {
+		return 0, err
+	}
+	return h(c, n)
+}
+
+func onDescriptor(h nodeHandler) handler {
+	return func(c *call) (int64, error) {
+		f, err := c.file(0)
+		if err != nil || f.state().flags&linux.O_PATH != 0 {
+			return 0, linux.EBADF
+		}
+		return h(c, c.nodeOf(c.int32(0)))
+	}
+}
+
+var fileCalls = joinHandlers(openCalls, contentCalls, nameCalls, attributeCalls, extendedAttributeCalls, syncCalls, mapCalls, inotifyCalls)
+
+func joinHandlers(tables ...handlers) handlers {
+	all := handlers{}
+	for _, table := range tables {
+		maps.Copy(all, table)
+	}
+	return all
+}

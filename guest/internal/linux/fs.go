@@ -88,9 +88,8 @@ const (
 	MS_INVALIDATE = 2
 	MS_SYNC       = 4
 
-	MADV_DONTNEED       = 4
-	MADV_POPULATE_WRITE = 23
-	MADV_COLLAPSE       = 25
+	MADV_DONTNEED = 4
+	MADV_COLLAPSE = 25
 )
 
 // Events and flags of inotify.

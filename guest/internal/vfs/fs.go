@@ -238,3 +238,10 @@ func Errno(err error) error {
 	}
 	return linux.EIO
 }
+
+// NewStandIn returns an inode of the mount that is in no directory, for a file that has none of its own, such as a pipe.
+func (m *Mount) NewStandIn(mode uint32) *Node {
+	n := m.newNode(m.volume.NewFile())
+	n.Mode = mode
+	return n
+}

@@ -68,3 +68,9 @@ func (n *Node) SetLock(l Lock) bool {
 func (n *Node) ReleaseLocks(owner *Handle) {
 	n.locks = slices.DeleteFunc(n.locks, func(l Lock) bool { return l.Owner == owner })
 }
+
+// HasLocks reports whether anyone holds a lock on the file.
+func (n *Node) HasLocks() bool { return len(n.locks) > 0 }
+
+// ReleaseAllLocks drops the locks of all owners.
+func (n *Node) ReleaseAllLocks() { n.locks = nil }

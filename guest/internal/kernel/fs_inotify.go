@@ -1,0 +1,224 @@
+package kernel
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+)
+
+var inotifyCalls = handlers{
+	"inotify_init":      func(c *call) (int64, error) { return c.createInotify(0) },
+	"inotify_init1":     func(c *call) (int64, error) { return c.createInotify(uint32(c.args[0])) },
+	"inotify_add_watch": addInotifyWatch,
+	"inotify_rm_watch":  removeInotifyWatch,
+}
+
+// inotify is a queue of events about files.
+type inotify struct {
+	description
+	files     *processFiles
+	watches   []inotifyWatch
+	lastWatch int32
+	events    [][]byte // each a struct inotify_event
+}
+
+type inotifyWatch struct {
+	id   int32
+	node *vfs.Node
+	mask uint32
+}
+
+const mostInotifyEvents = 16384
+
+func (c *call) createInotify(flags uint32) (int64, error) {
+	if flags&^(linux.O_CLOEXEC|linux.O_NONBLOCK) != 0 {
+		return 0, linux.EINVAL
+	}
+	in := &inotify{description: description{flags: flags & linux.O_NONBLOCK}, files: c.files}
+	c.files.watchers = append(c.files.watchers, in)
+	return c.install(in, flags&linux.O_CLOEXEC != 0)
+}
+
+func (c *call) inotify() (*inotify, error) {
+	f, err := c.file(0)
+	if in, ok := f.(*inotify); ok || err != nil {
+		return in, err
+	}
+	return nil, linux.EINVAL
+}
+
+func addInotifyWatch(c *call) (int64, error) {
+	in, err := c.inotify()
+	mask, flags := uint32(c.args[2]), int32(0)
+	switch {
+	case err != nil:
+		return 0, err
+	case mask == 0, mask&linux.IN_MASK_ADD != 0 && mask&linux.IN_MASK_CREATE != 0:
+		return 0, linux.EINVAL
+	case mask&linux.IN_DONT_FOLLOW != 0:
+		flags = noFollow
+	}
+	n, err := c.findNode(inCwd(1), flags)
+	if err != nil {
+		return 0, err
+	}
+	i := in.findWatch(n)
+	switch {
+	case mask&linux.IN_ONLYDIR != 0 && !n.IsDir():
+		return 0, linux.ENOTDIR
+	case i < 0:
+		in.lastWatch++
+		in.watches = append(in.watches, inotifyWatch{in.lastWatch, n, mask})
+		return int64(in.lastWatch), nil
+	case mask&linux.IN_MASK_CREATE != 0:
+		return 0, linux.EEXIST
+	case mask&linux.IN_MASK_ADD != 0:
+		mask |= in.watches[i].mask
+	}
+	in.watches[i].mask = mask
+	return int64(in.watches[i].id), nil
+}
+
+func removeInotifyWatch(c *call) (int64, error) {
+	in, err := c.inotify()
+	if err != nil {
+		return 0, err
+	}
+	i := slices.IndexFunc(in.watches, func(w inotifyWatch) bool { return w.id == c.int32(1) })
+	if i < 0 {
+		return 0, linux.EINVAL
+	}
+	in.removeWatch(i)
+	return 0, nil
+}
+
+func (in *inotify) findWatch(n *vfs.Node) int {
+	return slices.IndexFunc(in.watches, func(w inotifyWatch) bool { return w.node == n })
+}
+
+func (in *inotify) removeWatch(i int) {
+	in.enqueue(in.watches[i].id, inotifyEvent{mask: linux.IN_IGNORED})
+	in.watches = slices.Delete(in.watches, i, i+1)
+}
+
+type inotifyEvent struct {
+	mask, cookie uint32
+	name         string
+	unlinked     bool // the file no longer has this name
+}
+
+func (in *inotify) enqueue(id int32, e inotifyEvent) {
+	const header = 16
+	if len(in.events) >= mostInotifyEvents {
+		id, e = -1, inotifyEvent{mask: linux.IN_Q_OVERFLOW}
+	}
+	padded := 0
+	if e.name != "" {
+		padded = (len(e.name) + header) &^ (header - 1)
+	}
+	b := make([]byte, header+padded)
+	for i, field := range [...]uint32{uint32(id), e.mask, e.cookie, uint32(padded)} {
+		binary.LittleEndian.PutUint32(b[4*i:], field)
+	}
+	copy(b[header:], e.name)
+	if len(in.events) == 0 || !bytes.Equal(in.events[len(in.events)-1], b) { // Linux merges an event with an equal one before it
+		in.events = append(in.events, b)
+	}
+}
+
+func (in *inotify) read(b []byte) (n int, err error) {
+	if len(in.events) == 0 {
+		return 0, linux.EAGAIN
+	}
+	for ; len(in.events) > 0 && len(in.events[0]) <= len(b)-n; in.events = in.events[1:] {
+		n += copy(b[n:], in.events[0])
+	}
+	if n == 0 {
+		return 0, linux.EINVAL
+	}
+	return n, nil
+}
+
+func (in *inotify) poll() linux.Events {
+	if len(in.events) == 0 {
+		return 0
+	}
+	return linux.POLLIN
+}
+
+func (in *inotify) ioctl(c *call) (int64, error) {
+	if uint32(c.args[1]) != linux.FIONREAD {
+		return 0, linux.ENOTTY
+	}
+	c.putUint32(2, uint32(len(bytes.Join(in.events, nil))))
+	return 0, nil
+}
+
+func (in *inotify) close() {
+	in.files.watchers = slices.DeleteFunc(in.files.watchers, func(other *inotify) bool { return other == in })
+}
+
+// publish queues an event for the watches of a file.
+func (f *processFiles) publish(watched *vfs.Node, e inotifyEvent) {
+	for _, in := range f.watchers {
+		i := in.findWatch(watched)
+		if i < 0 {
+			continue
+		}
+		w := in.watches[i]
+		wanted := w.mask&e.mask&linux.IN_ALL_EVENTS != 0 && !(e.unlinked && w.mask&linux.IN_EXCL_UNLINK != 0)
+		if wanted {
+			in.enqueue(w.id, e)
+		}
+		if wanted && w.mask&linux.IN_ONESHOT != 0 || e.mask == linux.IN_DELETE_SELF {
+			in.removeWatch(i)
+		}
+	}
+}
+
+func withType(mask uint32, n *vfs.Node) uint32 {
+	if n.IsDir() {
+		return mask | linux.IN_ISDIR
+	}
+	return mask
+}
+
+// notify reports an event to the watches of a file and of its directory.
+func (f *processFiles) notify(n *vfs.Node, mask uint32) {
+	if len(f.watchers) > 0 {
+		f.publish(n.Parent(), inotifyEvent{mask: withType(mask, n), name: n.Name(), unlinked: n.IsRemoved()})
+		f.notifySelf(n, withType(mask, n))
+	}
+}
+
+func (f *processFiles) notifySelf(n *vfs.Node, mask uint32) { f.publish(n, inotifyEvent{mask: mask}) }
+
+// notifyEntry reports to the watches of a directory that n has come to a place in it, or has left it.
+func (f *processFiles) notifyEntry(place vfs.Place, n *vfs.Node, mask, cookie uint32) {
+	f.publish(place.Dir, inotifyEvent{mask: withType(mask, n), cookie: cookie, name: place.Name})
+}
+
+func (f *processFiles) notifyMove(from, to vfs.Place) {
+	f.lastCookie++
+	f.notifyEntry(from, from.Node, linux.IN_MOVED_FROM, f.lastCookie)
+	f.notifyEntry(to, from.Node, linux.IN_MOVED_TO, f.lastCookie)
+	f.notifySelf(from.Node, linux.IN_MOVE_SELF)
+}
+
+// notifyUnlinked reports that a file has lost a name.
+func (f *processFiles) notifyUnlinked(n *vfs.Node) {
+	if !n.IsDir() {
+		f.notifySelf(n, linux.IN_ATTRIB)
+	}
+	f.notifyIfDeleted(n)
+}
+
+// notifyIfDeleted reports the end of a file that has no name and is not open.
+func (f *processFiles) notifyIfDeleted(n *vfs.Node) {
+	if len(f.watchers) > 0 && n.IsRemoved() && f.process.findOpenFile(func(open *openFile) bool { return open.Node == n }) == nil {
+		f.notifySelf(n, linux.IN_DELETE_SELF)
+	}
+}

@@ -1,0 +1,248 @@
+package kernel
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/internal/volume"
+)
+
+// mapping is memory of a process that shows a file.
+//
+// There are no page faults, so the memory is a copy. A write to the file is copied to it at once. A store to it is found by comparison:
+// before that part of the file is read, cut or synced, at the end of the mapping or the process, and otherwise once in writeBackPeriod.
+// Whole pages are then written to the file, as Linux does, and the bytes that changed are copied to its other mappings.
+type mapping struct {
+	file    *openFile
+	address int64
+	offset  int64  // in the file
+	memory  []byte // whole pages
+	// claimed is the length that the program asked for, if that is more than the process has room for. The rest lies beyond the end of
+	// the file, where Linux allows no access either. It is 0 for other mappings.
+	claimed int64
+
+	shared   bool
+	writable bool    // now or earlier
+	clean    []*page // of a shared, writable mapping: the file's pages as it last saw them; nil stands for zeros
+
+	failed        bool // the file's last sync failed, so the disk may take back what it shows
+	overcommitted bool // pages were written back to a full disk since the last sync
+}
+
+type page [linux.PageSize]byte
+
+var zeroPage page
+
+const writeBackPeriod = 100 * time.Millisecond
+
+// followsFile is false for private mappings that may hold stores: POSIX leaves open whether they show later writes.
+func (m *mapping) followsFile() bool { return m.shared || !m.writable }
+
+// overlap returns the part of the memory that shows a range of the file.
+func (m *mapping) overlap(e volume.Extent) (from, to int64) {
+	from = min(max(e.Off-m.offset, 0), int64(len(m.memory)))
+	return from, max(min(e.End-m.offset, int64(len(m.memory))), from)
+}
+
+// backed returns the pages that are within the file. The others were never touched.
+func (m *mapping) backed() []byte {
+	_, to := m.overlap(volume.Extent{End: roundUp(m.file.Size())})
+	return m.memory[:to]
+}
+
+// load fills memory that is all zeros from the file. It leaves the holes untouched.
+func (m *mapping) load() error {
+	for _, e := range m.file.Extents().From(m.offset) {
+		from, to := m.overlap(e)
+		if _, err := m.file.ReadAt(m.memory[from:to], m.offset+from); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startTracking notes the memory as clean, if stores to it must reach the file.
+func (m *mapping) startTracking() {
+	if !m.shared || !m.writable {
+		return
+	}
+	m.clean = make([]*page, len(m.memory)/linux.PageSize)
+	for _, e := range m.file.Extents().From(m.offset) {
+		from, to := m.overlap(e)
+		m.noteClean(m.memory[from:to], from)
+	}
+}
+
+// noteClean records that the file has data where the memory has the offset at.
+func (m *mapping) noteClean(data []byte, at int64) {
+	for m.clean != nil && len(data) > 0 {
+		part, clean := data[:min(int64(len(data)), linux.PageSize-at%linux.PageSize)], &m.clean[at/linux.PageSize]
+		if *clean == nil && !isZero(part) {
+			*clean = new(page)
+		}
+		if *clean != nil {
+			copy((*clean)[at%linux.PageSize:], part)
+		}
+		data, at = data[len(part):], at+int64(len(part))
+	}
+}
+
+func (m *mapping) cleanPage(at int64) *page {
+	if clean := m.clean[at/linux.PageSize]; clean != nil {
+		return clean
+	}
+	return &zeroPage
+}
+
+// isZero takes at most a page.
+func isZero(b []byte) bool { return bytes.Equal(b, zeroPage[:len(b)]) }
+
+// clearTouched zeroes memory without writing to pages that are zero, which the host may not have allocated.
+func clearTouched(memory []byte) {
+	for part := range slices.Chunk(memory, linux.PageSize) {
+		if !isZero(part) {
+			clear(part)
+		}
+	}
+}
+
+// writeBack passes the stores to a range of a file on to it.
+func (s *addressSpace) writeBack(n *vfs.Node, e volume.Extent) {
+	for _, m := range s.mappings {
+		if m.file.Node == n {
+			s.writeBackMapping(m, e)
+		}
+	}
+}
+
+func (s *addressSpace) writeBackAll() {
+	for _, m := range s.mappings {
+		s.writeBackMapping(m, vfs.WholeFile)
+	}
+}
+
+func (s *addressSpace) maybeWriteBack() {
+	if len(s.mappings) > 0 && s.process.Elapsed() >= s.wroteBack+writeBackPeriod {
+		s.wroteBack = s.process.Elapsed()
+		s.writeBackAll()
+	}
+}
+
+func (s *addressSpace) writeBackMapping(m *mapping, e volume.Extent) {
+	if m.clean == nil {
+		return
+	}
+	_, size := m.overlap(volume.Extent{End: m.file.Size()})
+	from, to := m.overlap(e)
+	for at := roundDown(from); at < min(to, size); at += linux.PageSize {
+		now := m.memory[at:min(at+linux.PageSize, size)]
+		was := m.cleanPage(at)[:len(now)]
+		if bytes.Equal(now, was) {
+			continue
+		}
+		// Linux kills a program that stores to a hole on a full disk. Here the store is kept, and the next sync fails.
+		if _, err := m.file.WriteAt(now, m.offset+at, volume.WriteNothing); errnoOf(err) == linux.ENOSPC {
+			m.overcommitted = true
+			_, _ = m.file.WriteAt(now, m.offset+at, volume.Overcommit) // a sync reports other errors
+		}
+		for _, other := range s.mappings {
+			if other != m && other.file.Node == m.file.Node {
+				other.showStores(now, was, m.offset+at)
+			}
+		}
+		m.noteClean(now, at)
+	}
+}
+
+// showStores copies the bytes of a page that another mapping has changed. It keeps this one's own stores to the page.
+func (m *mapping) showStores(now, was []byte, off int64) {
+	from, to := m.overlap(volume.Extent{Off: off, End: off + int64(len(now))})
+	if from == to || !m.followsFile() {
+		return
+	}
+	for i := range now {
+		if now[i] != was[i] {
+			m.memory[from+int64(i)] = now[i]
+		}
+	}
+	m.noteClean(now, from)
+}
+
+// showWrite copies a write to a file into its mappings.
+func (s *addressSpace) showWrite(n *vfs.Node, data []byte, off int64) {
+	for _, m := range s.mappings {
+		if m.file.Node != n {
+			continue
+		}
+		s.checkRoom(m)
+		if from, to := m.overlap(volume.Extent{Off: off, End: off + int64(len(data))}); from < to && m.followsFile() {
+			copy(m.memory[from:to], data[m.offset+from-off:])
+			m.noteClean(m.memory[from:to], from)
+		}
+	}
+}
+
+// showZeros clears a range of a file, which may be empty, in its mappings.
+func (s *addressSpace) showZeros(n *vfs.Node, e volume.Extent) {
+	for _, m := range s.mappings {
+		if m.file.Node == n {
+			s.checkRoom(m)
+			from, to := m.overlap(e)
+			clearTouched(m.memory[from:to])
+			m.noteClean(m.memory[from:to], from)
+		}
+	}
+}
+
+// checkRoom ends the process, as one that is out of memory, if a file has outgrown the part of its mapping that exists.
+func (s *addressSpace) checkRoom(m *mapping) {
+	const killed = 9
+	if m.claimed > 0 && m.file.Size() > m.offset+int64(len(m.memory)) {
+		if report := s.process.config.Unsupported; report != nil {
+			report("mmap(file larger than memory)")
+		}
+		panic(&Exit{Code: 128 + killed, Signal: killed})
+	}
+}
+
+// noteSyncResult takes the outcome of a sync of a file, or of all if n is nil.
+func (s *addressSpace) noteSyncResult(n *vfs.Node, err error) {
+	for _, m := range s.mappings {
+		if err == nil || n == nil || m.file.Node == n {
+			m.failed = err != nil
+		}
+	}
+	s.writeBackFailed()
+	s.reloadFailed()
+}
+
+func (s *addressSpace) writeBackFailed() {
+	for _, m := range s.mappings {
+		if m.failed {
+			s.writeBackMapping(m, vfs.WholeFile)
+		}
+	}
+}
+
+func (s *addressSpace) reloadFailed() {
+	for _, m := range s.mappings {
+		if m.failed && m.followsFile() {
+			clearTouched(m.memory)
+			_ = m.load() // an unreadable sector shows zeros
+			m.startTracking()
+		}
+	}
+}
+
+// takeOvercommitted reports, once, whether pages of a file were written back to a full disk.
+func (s *addressSpace) takeOvercommitted(n *vfs.Node) (some bool) {
+	for _, m := range s.mappings {
+		if m.file.Node == n {
+			some, m.overcommitted = some || m.overcommitted, false
+		}
+	}
+	return some
+}

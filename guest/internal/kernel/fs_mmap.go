@@ -1,0 +1,382 @@
+package kernel
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/internal/volume"
+)
+
+var mapCalls = handlers{
+	"mmap":       mapMemory,
+	"munmap":     unmapMemory,
+	"mremap":     remapMemory,
+	"msync":      syncMemory,
+	"mprotect":   protectMemory,
+	"madvise":    adviseOnMemory,
+	"mincore":    findResidentPages,
+	"mlock":      returnZero, // nothing is ever swapped out
+	"mlock2":     returnZero,
+	"munlock":    returnZero,
+	"mlockall":   returnZero,
+	"munlockall": returnZero,
+}
+
+// addressSpace is the memory that a process has for mmap. All ranges are whole pages.
+type addressSpace struct {
+	process         *Process
+	free            volume.Extents // all zeros
+	used            volume.Extents
+	mappings        []*mapping     // the parts of used that show files
+	sharedAnonymous volume.Extents // the parts of used that MADV_DONTNEED keeps, though they show no file
+	wroteBack       time.Duration
+}
+
+func (s *addressSpace) bytes(r volume.Extent) []byte {
+	b, _ := s.process.memory.Bytes(uint64(r.Off), uint64(r.End-r.Off)) // the range came from Grow
+	return b
+}
+
+func (m *mapping) addresses() volume.Extent {
+	return volume.Extent{Off: m.address, End: m.address + int64(len(m.memory))}
+}
+
+func covers(set volume.Extents, r volume.Extent) bool { return set.Count(r) == r.End-r.Off }
+
+// growthUnit is the granularity of Memory.Grow.
+const growthUnit = 64 << 10
+
+func (s *addressSpace) room() int64 { return int64(s.process.memory.Limit() - s.process.memory.Size()) }
+
+// find returns a free range of some length.
+func (s *addressSpace) find(length int64) (volume.Extent, bool) {
+	for _, r := range s.free {
+		if r.End-r.Off >= length {
+			return volume.Extent{Off: r.Off, End: r.Off + length}, true
+		}
+	}
+	return s.grow(length)
+}
+
+// grow returns a free range at the end of the memory.
+func (s *addressSpace) grow(length int64) (volume.Extent, bool) {
+	size := (length + growthUnit - 1) &^ (growthUnit - 1)
+	if size > s.room() {
+		return volume.Extent{}, false
+	}
+	address, ok := s.process.memory.Grow(uint64(size))
+	if ok {
+		s.free = s.free.Add(volume.Extent{Off: int64(address), End: int64(address) + size})
+	}
+	return volume.Extent{Off: int64(address), End: int64(address) + length}, ok
+}
+
+func (s *addressSpace) take(r volume.Extent) { s.free, s.used = s.free.Remove(r), s.used.Add(r) }
+
+// splitAt makes sure that no mapping of a file has pages on both sides of an address.
+func (s *addressSpace) splitAt(address int64) {
+	i := slices.IndexFunc(s.mappings, func(m *mapping) bool { return m.address < address && address < m.addresses().End })
+	if i < 0 {
+		return
+	}
+	head, tail := s.mappings[i], *s.mappings[i]
+	at := address - head.address
+	tail.address, tail.offset, tail.memory, tail.claimed = address, head.offset+at, head.memory[at:], max(head.claimed-at, 0)
+	if head.memory, head.claimed = head.memory[:at], 0; head.clean != nil {
+		head.clean, tail.clean = head.clean[:at/linux.PageSize], head.clean[at/linux.PageSize:]
+	}
+	retain(tail.file)
+	s.mappings = slices.Insert(s.mappings, i+1, &tail)
+}
+
+// overlapping returns the mappings of files that have pages in r.
+func (s *addressSpace) overlapping(r volume.Extent) (list []*mapping) {
+	for _, m := range s.mappings {
+		if m.address < r.End && r.Off < m.addresses().End {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// isolate returns the mappings of files in r, after splitting those that reach beyond it.
+func (s *addressSpace) isolate(r volume.Extent) []*mapping {
+	s.splitAt(r.Off)
+	s.splitAt(r.End)
+	return s.overlapping(r)
+}
+
+func (s *addressSpace) unmap(r volume.Extent) {
+	for _, m := range s.isolate(r) {
+		s.writeBackMapping(m, vfs.WholeFile)
+		clearTouched(m.backed())
+		s.mappings = slices.DeleteFunc(s.mappings, func(other *mapping) bool { return other == m })
+		s.free, s.used = s.free.Add(m.addresses()), s.used.Remove(m.addresses())
+		release(m.file)
+	}
+	s.sharedAnonymous = s.sharedAnonymous.Remove(r)
+	for _, part := range intersect(s.used, r) {
+		clearTouched(s.bytes(part))
+		s.free, s.used = s.free.Add(part), s.used.Remove(part)
+	}
+}
+
+func intersect(set volume.Extents, r volume.Extent) (parts volume.Extents) {
+	for _, e := range set.From(r.Off) {
+		if e.Off >= r.End {
+			break
+		}
+		parts = parts.Add(volume.Extent{Off: max(e.Off, r.Off), End: min(e.End, r.End)})
+	}
+	return parts
+}
+
+// mostMapped bounds addresses and lengths, as the 47 bits of x86-64 do.
+const mostMapped = 1 << 47
+
+// pages returns the range whose address and length are arguments 0 and 1. It ends where a mapping with a claimed length does.
+func (c *call) pages() (volume.Extent, error) {
+	if c.args[0]%linux.PageSize != 0 || c.args[0] > mostMapped || c.args[1] > mostMapped {
+		return volume.Extent{}, linux.EINVAL
+	}
+	r := volume.Extent{Off: c.int64(0), End: c.int64(0) + roundUp(c.int64(1))}
+	for _, m := range c.files.maps.mappings {
+		if end := m.addresses().End; m.claimed > 0 && m.address <= r.Off && r.Off < end {
+			r.End = min(r.End, end)
+		}
+	}
+	return r, nil
+}
+
+// mappedPages is pages for calls that fail unless the process has all of the range.
+func (c *call) mappedPages() (volume.Extent, error) {
+	r, err := c.pages()
+	if err == nil && (uint64(r.End) > c.memory.Size() || c.files.maps.free.Count(r) > 0) {
+		return r, linux.ENOMEM
+	}
+	return r, err
+}
+
+func mapMemory(c *call) (int64, error) {
+	s, flags := &c.files.maps, c.int32(3)
+	m := &mapping{offset: c.int64(5), shared: flags&linux.MAP_SHARED != 0, writable: c.int32(2)&linux.PROT_WRITE != 0}
+	if m.offset%linux.PageSize != 0 {
+		return 0, linux.EINVAL
+	}
+	if flags&linux.MAP_ANONYMOUS == 0 {
+		if err := c.chooseMappedFile(m); err != nil {
+			return 0, err
+		}
+	}
+	switch {
+	case c.args[1] == 0 || flags&linux.MAP_TYPE == 0 || flags&linux.MAP_TYPE > linux.MAP_SHARED|linux.MAP_PRIVATE:
+		return 0, linux.EINVAL
+	case c.args[1] > mostMapped:
+		return 0, linux.ENOMEM
+	case m.offset < 0 || m.offset > math.MaxInt64-mostMapped:
+		return 0, linux.EOVERFLOW
+	case flags&(linux.MAP_FIXED|linux.MAP_FIXED_NOREPLACE) == 0:
+		return s.mapAnywhere(m, roundUp(c.int64(1)))
+	}
+	r, err := c.pages()
+	switch {
+	case err != nil:
+		return 0, err
+	case flags&linux.MAP_FIXED_NOREPLACE != 0 && s.used.Count(r) > 0:
+		return 0, linux.EEXIST
+	case s.used.Count(r)+s.free.Count(r) < r.End-r.Off:
+		return c.unsupported("MAP_FIXED outside earlier maps", linux.ENOMEM)
+	}
+	s.unmap(r)
+	return s.mapAt(m, r)
+}
+
+// chooseMappedFile sets m.file, unless the descriptor is /dev/zero.
+func (c *call) chooseMappedFile(m *mapping) error {
+	f, err := c.openFile(4, linux.ENODEV)
+	switch {
+	case err != nil:
+		return err
+	case !f.mayRead() || m.shared && m.writable && !f.mayWrite():
+		return linux.EACCES
+	case f.Type() == linux.S_IFCHR && f.Device == zeroDevice:
+		return nil
+	case !f.IsRegular() || f.Mount.Kind == vfs.Virtual:
+		return linux.ENODEV
+	}
+	m.file = f
+	return nil
+}
+
+func (s *addressSpace) mapAnywhere(m *mapping, length int64) (int64, error) {
+	r, ok := s.find(length)
+	if !ok && m.file != nil {
+		// Databases map gigabytes in advance of a small file. The range is new, so that no other memory has the claimed end's address.
+		m.claimed = length
+		size := max(m.file.Size()-m.offset, 0)
+		r, ok = s.grow(roundUp(size + max(s.room()-size, 0)/4))
+	}
+	if !ok {
+		return 0, linux.ENOMEM
+	}
+	return s.mapAt(m, r)
+}
+
+// mapAt maps m, which has no file if it is anonymous, to a free range.
+func (s *addressSpace) mapAt(m *mapping, r volume.Extent) (int64, error) {
+	if m.file != nil {
+		m.address, m.memory = r.Off, s.bytes(r)
+		s.writeBack(m.file.Node, volume.Extent{Off: m.offset, End: m.offset + r.End - r.Off})
+		if err := m.load(); err != nil {
+			clearTouched(m.backed())
+			return 0, err
+		}
+		m.startTracking()
+		m.file.NoteAccess()
+		retain(m.file) // and with it a lock of flock, as on Linux
+		s.mappings = append(s.mappings, m)
+	} else if m.shared {
+		s.sharedAnonymous = s.sharedAnonymous.Add(r)
+	}
+	s.take(r)
+	return r.Off, nil
+}
+
+func unmapMemory(c *call) (int64, error) {
+	r, err := c.pages()
+	if err != nil || c.args[1] == 0 {
+		return 0, linux.EINVAL
+	}
+	c.files.maps.unmap(r)
+	return 0, nil
+}
+
+func remapMemory(c *call) (int64, error) {
+	s := &c.files.maps
+	old, err := c.pages()
+	switch {
+	case c.int32(3)&^linux.MREMAP_MAYMOVE != 0:
+		return c.unsupported("flags", linux.EINVAL)
+	case err != nil || c.args[1] == 0 || c.args[2] == 0 || c.args[2] > mostMapped:
+		return 0, linux.EINVAL
+	case !covers(s.used, old):
+		return 0, linux.EFAULT
+	}
+	length := roundUp(c.int64(2))
+	if old.Off+length <= old.End {
+		s.unmap(volume.Extent{Off: old.Off + length, End: old.End})
+		return old.Off, nil
+	}
+	next := &mapping{shared: covers(s.sharedAnonymous, old)}
+	if list := s.isolate(old); len(list) > 0 {
+		next = &mapping{file: list[0].file, offset: list[0].offset, shared: list[0].shared, writable: list[0].writable}
+	}
+	if extension := (volume.Extent{Off: old.End, End: old.Off + length}); covers(s.free, extension) {
+		next.offset += old.End - old.Off
+		_, err := s.mapAt(next, extension)
+		return old.Off, err
+	}
+	if c.int32(3) == 0 {
+		return 0, linux.ENOMEM
+	}
+	return s.move(old, next, length)
+}
+
+// move replaces the range old by a longer mapping elsewhere.
+func (s *addressSpace) move(old volume.Extent, next *mapping, length int64) (int64, error) {
+	address, err := s.mapAnywhere(next, length)
+	if err != nil {
+		return 0, err
+	}
+	if next.file == nil || !next.followsFile() {
+		for at := old.Off; at < old.End && (next.file == nil || at-old.Off < int64(len(next.backed()))); at += linux.PageSize {
+			from := s.bytes(volume.Extent{Off: at, End: at + linux.PageSize})
+			if to := address + at - old.Off; next.file != nil || !isZero(from) {
+				copy(s.bytes(volume.Extent{Off: to, End: to + linux.PageSize}), from)
+			}
+		}
+	}
+	s.unmap(old)
+	return address, nil
+}
+
+func syncMemory(c *call) (int64, error) {
+	const both = linux.MS_ASYNC | linux.MS_SYNC
+	flags := c.int32(2)
+	if flags&^(both|linux.MS_INVALIDATE) != 0 || flags&both == both {
+		return 0, linux.EINVAL
+	}
+	r, err := c.mappedPages()
+	if err != nil {
+		return 0, err
+	}
+	var handles []*vfs.Handle
+	for _, m := range c.files.maps.overlapping(r) {
+		c.files.maps.writeBackMapping(m, volume.Extent{Off: m.offset + r.Off - m.address, End: m.offset + r.End - m.address})
+		if flags&linux.MS_SYNC != 0 && m.shared && !slices.Contains(handles, &m.file.Handle) {
+			handles = append(handles, &m.file.Handle)
+		}
+	}
+	return c.syncFiles(0, true, handles...)
+}
+
+// protectMemory cannot make an access fault. It only notes which mappings may hold stores.
+func protectMemory(c *call) (int64, error) {
+	if c.int32(2)&^(linux.PROT_READ|linux.PROT_WRITE|linux.PROT_EXEC) != 0 {
+		return 0, linux.EINVAL
+	}
+	r, err := c.mappedPages()
+	if err != nil || c.int32(2)&linux.PROT_WRITE == 0 {
+		return 0, err
+	}
+	for _, m := range c.files.maps.isolate(r) {
+		if m.shared && !m.file.mayWrite() {
+			return 0, linux.EACCES
+		}
+		if !m.writable {
+			m.writable = true
+			m.startTracking()
+		}
+	}
+	return 0, nil
+}
+
+func adviseOnMemory(c *call) (int64, error) {
+	s, advice := &c.files.maps, c.int32(2)
+	if advice < 0 || advice > linux.MADV_COLLAPSE {
+		return 0, linux.EINVAL
+	}
+	r, err := c.mappedPages()
+	if err != nil || advice != linux.MADV_DONTNEED {
+		return 0, err
+	}
+	// Private pages are dropped, and read as they did when they were mapped.
+	anonymous := intersect(s.used, r)
+	for _, shared := range s.sharedAnonymous {
+		anonymous = anonymous.Remove(shared)
+	}
+	for _, m := range s.isolate(r) {
+		if anonymous = anonymous.Remove(m.addresses()); !m.followsFile() {
+			clearTouched(m.backed())
+			_ = m.load() // an unreadable sector shows zeros
+		}
+	}
+	for _, part := range anonymous {
+		clearTouched(s.bytes(part))
+	}
+	return 0, nil
+}
+
+func findResidentPages(c *call) (int64, error) {
+	if _, err := c.mappedPages(); err != nil {
+		return 0, err
+	}
+	resident := c.bytes(2, uint64(roundUp(c.int64(1))/linux.PageSize))
+	for i := range resident {
+		resident[i] = 1
+	}
+	return 0, nil
+}

@@ -1,0 +1,252 @@
+package kernel
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/internal/volume"
+)
+
+var nameCalls = handlers{
+	"mkdir":      func(c *call) (int64, error) { return 0, c.makeDirectory(inCwd(0)) },
+	"mkdirat":    func(c *call) (int64, error) { return 0, c.makeDirectory(inDir(0)) },
+	"mknod":      func(c *call) (int64, error) { return 0, c.makeNode(inCwd(0)) },
+	"mknodat":    func(c *call) (int64, error) { return 0, c.makeNode(inDir(0)) },
+	"symlink":    func(c *call) (int64, error) { return 0, c.makeSymlink(inCwd(1)) },
+	"symlinkat":  func(c *call) (int64, error) { return 0, c.makeSymlink(inDir(1)) },
+	"link":       func(c *call) (int64, error) { return 0, c.link(inCwd(0), inCwd(1), 0) },
+	"linkat":     func(c *call) (int64, error) { return 0, c.link(inDir(0), inDir(2), c.int32(4)) },
+	"unlink":     func(c *call) (int64, error) { return 0, c.remove(inCwd(0), 0) },
+	"rmdir":      func(c *call) (int64, error) { return 0, c.remove(inCwd(0), linux.AT_REMOVEDIR) },
+	"unlinkat":   func(c *call) (int64, error) { return 0, c.remove(inDir(0), c.int32(2)) },
+	"rename":     func(c *call) (int64, error) { return 0, c.rename(inCwd(0), inCwd(1), 0) },
+	"renameat":   func(c *call) (int64, error) { return 0, c.rename(inDir(0), inDir(2), 0) },
+	"renameat2":  func(c *call) (int64, error) { return 0, c.rename(inDir(0), inDir(2), c.int32(4)) },
+	"readlink":   func(c *call) (int64, error) { return c.readLink(inCwd(0), 0) },
+	"readlinkat": func(c *call) (int64, error) { return c.readLink(inDir(0), linux.AT_EMPTY_PATH) },
+	"getdents64": readDirectory,
+	"getcwd":     getWorkingDirectory,
+	"chdir":      onPath(0, changeDirectory),
+	"fchdir":     changeDirectoryToDescriptor,
+	"umask":      setUmask,
+}
+
+func (c *call) createAt(arg pathArgument, a volume.Attributes) error {
+	place, err := c.resolve(arg)
+	if err == nil {
+		_, err = c.files.create(place, a)
+	}
+	return err
+}
+
+func (c *call) makeDirectory(arg pathArgument) error {
+	return c.createAt(arg, volume.Attributes{Mode: linux.S_IFDIR | uint32(c.args[arg.path+1])&(linux.S_ISVTX|0o777)&^c.files.umask})
+}
+
+func (c *call) makeNode(arg pathArgument) error {
+	a := volume.Attributes{Mode: uint32(uint16(c.args[arg.path+1])) &^ c.files.umask}
+	switch a.Mode & linux.S_IFMT {
+	case 0:
+		a.Mode |= linux.S_IFREG
+	case linux.S_IFCHR, linux.S_IFBLK:
+		a.Device = uint64(uint32(c.args[arg.path+2]))
+	case linux.S_IFREG, linux.S_IFIFO, linux.S_IFSOCK:
+	case linux.S_IFDIR:
+		return linux.EPERM
+	default:
+		return linux.EINVAL
+	}
+	return c.createAt(arg, a)
+}
+
+func (c *call) makeSymlink(arg pathArgument) error {
+	target, err := c.string(0)
+	if err != nil || target == "" {
+		return cmp.Or(err, error(linux.ENOENT))
+	}
+	return c.createAt(arg, volume.Attributes{Mode: linux.S_IFLNK | 0o777, Target: target})
+}
+
+func (c *call) link(from, to pathArgument, flags int32) error {
+	if flags&^(linux.AT_SYMLINK_FOLLOW|linux.AT_EMPTY_PATH) != 0 {
+		return linux.EINVAL
+	}
+	if flags&linux.AT_SYMLINK_FOLLOW == 0 {
+		flags |= linux.AT_SYMLINK_NOFOLLOW
+	}
+	n, err := c.findNode(from, flags)
+	if err != nil {
+		return err
+	}
+	place, err := c.resolve(to)
+	if err != nil {
+		return err
+	}
+	if n.IsRemoved() && place.Node == nil {
+		f := c.findOpenFile(func(f *openFile) bool { return f.Node == n && f.linkable })
+		if f == nil {
+			return linux.ENOENT
+		}
+		defer func() { f.linkable = n.IsRemoved() }()
+	}
+	if err := place.Link(n); err != nil {
+		return err
+	}
+	c.files.notifySelf(n, linux.IN_ATTRIB)
+	c.files.notifyEntry(place, n, linux.IN_CREATE, 0)
+	return nil
+}
+
+// findOpenFile returns the first open file that matches, or nil.
+func (p *Process) findOpenFile(matches func(*openFile) bool) *openFile {
+	for _, d := range p.descriptors {
+		if f, ok := d.file.(*openFile); ok && matches(f) {
+			return f
+		}
+	}
+	return nil
+}
+
+func (c *call) remove(arg pathArgument, flags int32) error {
+	if flags&^linux.AT_REMOVEDIR != 0 {
+		return linux.EINVAL
+	}
+	place, err := c.resolve(arg)
+	switch {
+	case err != nil:
+	case flags != 0:
+		err = place.Rmdir()
+	default:
+		err = place.Unlink()
+	}
+	if err == nil {
+		c.files.notifyUnlinked(place.Node)
+		c.files.notifyEntry(place, place.Node, linux.IN_DELETE, 0)
+	}
+	return err
+}
+
+func (c *call) rename(source, target pathArgument, flags int32) error {
+	modes := [...]vfs.RenameMode{0: vfs.Replace, linux.RENAME_NOREPLACE: vfs.NoReplace, linux.RENAME_EXCHANGE: vfs.Exchange}
+	if uint32(flags) >= uint32(len(modes)) {
+		return linux.EINVAL
+	}
+	from, fromErr := c.resolve(source)
+	to, toErr := c.resolve(target)
+	if err := cmp.Or(fromErr, toErr); err != nil {
+		return err
+	}
+	if err := vfs.Rename(from, to, modes[flags]); err != nil || from.Node == to.Node {
+		return err
+	}
+	c.files.notifyMove(from, to)
+	if flags == linux.RENAME_EXCHANGE {
+		c.files.notifyMove(to, from)
+	} else if to.Node != nil {
+		c.files.notifyUnlinked(to.Node)
+	}
+	return nil
+}
+
+func (c *call) readLink(arg pathArgument, flags int32) (int64, error) {
+	size := c.int32(arg.path + 2)
+	if size <= 0 {
+		return 0, linux.EINVAL
+	}
+	n, err := c.findNode(arg, flags|linux.AT_SYMLINK_NOFOLLOW)
+	switch {
+	case err != nil:
+		return 0, err
+	case n.IsSymlink():
+		return int64(copy(c.bytes(arg.path+1, uint64(size)), n.Target)), nil
+	case c.bytes(arg.path, 1)[0] == 0:
+		return 0, linux.ENOENT
+	}
+	return 0, linux.EINVAL
+}
+
+func readDirectory(c *call) (int64, error) {
+	f, err := c.openFile(0, linux.ENOTDIR)
+	switch {
+	case err != nil:
+		return 0, err
+	case !f.IsDir():
+		return 0, linux.ENOTDIR
+	case f.IsRemoved():
+		return 0, linux.ENOENT
+	case f.listing == nil:
+		f.listing = slices.DeleteFunc(f.List(c.fs.Root.Device), func(e vfs.Listed) bool { return e.Place <= f.position })
+	}
+	room, used := c.bytes(1, uint64(uint32(c.args[2]))), 0
+	for ; len(f.listing) > 0; f.listing = f.listing[1:] {
+		e := f.listing[0]
+		if !f.StillHas(e.Entry) {
+			continue
+		}
+		size := encodeDirent(room[used:], e)
+		if size == 0 && used == 0 {
+			return 0, linux.EINVAL
+		} else if size == 0 {
+			break
+		}
+		used, f.position = used+size, e.Place
+	}
+	f.NoteAccess()
+	c.files.notify(f.Node, linux.IN_ACCESS)
+	c.chargeCopy(used)
+	return int64(used), nil
+}
+
+// encodeDirent writes a struct linux_dirent64, and returns its size, or 0 if it does not fit.
+func encodeDirent(b []byte, e vfs.Listed) int {
+	const header = 19
+	size := (header + len(e.Name) + 1 + 7) &^ 7
+	if size > len(b) {
+		return 0
+	}
+	clear(b[:size])
+	binary.LittleEndian.PutUint64(b, e.Node.Number)
+	binary.LittleEndian.PutUint64(b[8:], uint64(e.Place))
+	binary.LittleEndian.PutUint16(b[16:], uint16(size))
+	b[18] = byte(e.Node.Type() >> 12)
+	copy(b[header:], e.Name)
+	return size
+}
+
+func getWorkingDirectory(c *call) (int64, error) {
+	path := "/" + c.files.cwd.Path() + "\x00"
+	switch {
+	case c.files.cwd.IsRemoved():
+		return 0, linux.ENOENT
+	case len(path) > mostPathBytes:
+		return 0, linux.ENAMETOOLONG
+	case uint64(len(path)) > c.args[1]:
+		return 0, linux.ERANGE
+	}
+	return int64(copy(c.bytes(0, uint64(len(path))), path)), nil
+}
+
+func changeDirectory(c *call, n *vfs.Node) (int64, error) {
+	if !n.IsDir() {
+		return 0, linux.ENOTDIR
+	}
+	c.files.cwd = n
+	return 0, nil
+}
+
+func changeDirectoryToDescriptor(c *call) (int64, error) {
+	n, err := c.descriptorNode(0)
+	if err != nil {
+		return 0, err
+	}
+	return changeDirectory(c, n)
+}
+
+func setUmask(c *call) (int64, error) {
+	old := c.files.umask
+	c.files.umask = uint32(c.args[0]) & 0o777
+	return int64(old), nil
+}

@@ -1,0 +1,160 @@
+package kernel
+
+import (
+	"archive/zip"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+)
+
+const (
+	directoryMode = linux.S_IFDIR | 0o755
+	stickyMode    = linux.S_IFDIR | linux.S_ISVTX | 0o777
+	regularMode   = linux.S_IFREG | 0o644
+	symlinkMode   = linux.S_IFLNK | 0o777
+)
+
+// provideSystemFiles adds what a minimal distribution has.
+func (fs *fileSystem) provideSystemFiles() {
+	m := fs.machine
+	for _, dir := range [...]string{"home", "root", "run", "var/lib", "var/log", "var/run"} {
+		fs.Provide(dir, directoryMode, "")
+	}
+	fs.Provide("tmp", stickyMode, "")
+	fs.Provide("var/tmp", stickyMode, "")
+	for _, file := range [...][2]string{
+		{"etc/group", "root:x:0:\nnogroup:x:65534:\n"},
+		{"etc/hostname", m.config.Name + "\n"},
+		{"etc/hosts", m.formatHosts()},
+		{"etc/machine-id", fmt.Sprintf("5eedbed0%024x\n", uint64(m.ID()))},
+		{"etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"},
+		{"etc/os-release", "NAME=\"seedbed\"\nID=seedbed\nPRETTY_NAME=\"seedbed\"\n"},
+		{"etc/passwd", "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"},
+		{"etc/protocols", "ip 0 IP\nicmp 1 ICMP\nigmp 2 IGMP\ntcp 6 TCP\nudp 17 UDP\nipv6-icmp 58 IPv6-ICMP\n"},
+		{"etc/resolv.conf", "nameserver 127.0.0.53\n"},
+		{"etc/services", services},
+	} {
+		fs.Provide(file[0], regularMode, file[1])
+	}
+	if m.config.TimeZones != "" {
+		if dir := fs.Provide(timeZoneDirectory, directoryMode, ""); dir != nil {
+			dir.Populate = func(*vfs.Node) { fs.provideTimeZones() }
+		}
+	}
+}
+
+const services = `ftp 21/tcp
+ssh 22/tcp
+telnet 23/tcp
+smtp 25/tcp mail
+domain 53/tcp
+domain 53/udp
+http 80/tcp www
+pop3 110/tcp
+ntp 123/udp
+imap2 143/tcp imap
+snmp 161/udp
+ldap 389/tcp
+https 443/tcp
+https 443/udp
+syslog 514/udp
+submission 587/tcp
+mysql 3306/tcp
+postgresql 5432/tcp postgres
+amqp 5672/tcp
+redis 6379/tcp
+http-alt 8080/tcp webcache
+`
+
+func (m *Machine) formatHosts() string {
+	var hosts strings.Builder
+	fmt.Fprintf(&hosts, "127.0.0.1 localhost\n%s %s\n", Address(m.ID()), m.config.Name)
+	for _, name := range slices.Sorted(maps.Keys(m.config.Hosts)) {
+		if name != m.config.Name {
+			fmt.Fprintf(&hosts, "%s %s\n", Address(m.config.Hosts[name]), name)
+		}
+	}
+	return hosts.String()
+}
+
+const timeZoneDirectory = "usr/share/zoneinfo"
+
+// provideTimeZones adds the files of Config.TimeZones. They share its memory, since Go's archive is not compressed.
+func (fs *fileSystem) provideTimeZones() {
+	archive := fs.machine.config.TimeZones
+	reader, err := zip.NewReader(strings.NewReader(archive), int64(len(archive)))
+	if err != nil {
+		return // the program finds no zones
+	}
+	for _, f := range reader.File {
+		path := timeZoneDirectory + "/" + f.Name
+		if _, provided := fs.machine.config.Files[path]; provided || f.Method != zip.Store || f.Mode().IsDir() {
+			continue
+		}
+		if off, err := f.DataOffset(); err == nil && uint64(off)+f.UncompressedSize64 <= uint64(len(archive)) {
+			fs.Provide(path, regularMode, archive[off:][:f.UncompressedSize64])
+		}
+	}
+}
+
+// Numbers of character devices.
+const (
+	nullDevice    = 1<<8 | 3
+	zeroDevice    = 1<<8 | 5
+	fullDevice    = 1<<8 | 7
+	randomDevice  = 1<<8 | 8
+	urandomDevice = 1<<8 | 9
+	ttyDevice     = 5 << 8 // cannot be opened: a process has no terminal
+)
+
+func isKnownDevice(device uint64) bool {
+	return slices.Contains([]uint64{nullDevice, zeroDevice, fullDevice, randomDevice, urandomDevice}, device)
+}
+
+func (fs *fileSystem) mountDevices() {
+	dev := fs.NewMount(vfs.Memory, 0o755)
+	fs.Root.Attach("dev", dev)
+	dev.Populate = func(dir *vfs.Node) {
+		for _, device := range [...]struct {
+			name   string
+			number uint64
+		}{{"null", nullDevice}, {"zero", zeroDevice}, {"full", fullDevice}, {"random", randomDevice}, {"urandom", urandomDevice}, {"tty", ttyDevice}} {
+			dir.Add(device.name, linux.S_IFCHR|0o666, "").Device = device.number
+		}
+		dir.Add("fd", symlinkMode, "/proc/self/fd")
+		for number, name := range [...]string{"stdin", "stdout", "stderr"} {
+			dir.Add(name, symlinkMode, fmt.Sprint("/proc/self/fd/", number))
+		}
+		dir.Attach("shm", fs.sharedMemory())
+	}
+}
+
+// sharedMemory returns the root of /dev/shm.
+func (fs *fileSystem) sharedMemory() *vfs.Node {
+	if fs.shm == nil {
+		fs.shm = fs.NewMount(vfs.Memory, linux.S_ISVTX|0o777)
+	}
+	return fs.shm
+}
+
+func (p *Process) readDevice(device uint64, b []byte) int {
+	switch device {
+	case nullDevice:
+		return 0
+	case randomDevice, urandomDevice:
+		return p.FillRandom(b)
+	}
+	clear(b)
+	return len(b)
+}
+
+func writeDevice(device uint64, b []byte) (int, error) {
+	if device == fullDevice {
+		return 0, linux.ENOSPC
+	}
+	return len(b), nil
+}
