@@ -13,6 +13,7 @@ type Config struct {
 	Files     map[string]string     // present at every boot, by their path without the leading slash
 	POSIX     bool                  // only a sync of a directory makes its entries durable; otherwise ext4's rules apply
 	LyingSync bool                  // syncs report success before the disk has the data
+	TimeZones string                // a zip archive without compression, as the toolchain's lib/time/zoneinfo.zip; may be empty
 
 	// The following may be nil.
 	Contact     func(peer sim.NodeID) // the program has connected to another node, or has received a datagram from one
