@@ -8,3 +8,5 @@ linters:
   exclusions:
     # What is printed may fail to print, and a comment need not begin with the name.
     presets: [std-error-handling, comments]
+    rules:
+      - {path: guest/internal/linux/, text: var-naming} # the constants have Linux's names

@@ -10,8 +10,8 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/wasm"
 )
 
-// image is a program's file in two parts: code, which is compiled once, and data, which goes into the memory of snapshots. Between
-// its start and its main function a Go program is nothing but memory and globals, so all globals are exported.
+// image is a program's file in two parts: code, which is compiled once, and data, which goes into the memory of snapshots. Whenever
+// it has returned to the host, a Go program is nothing but memory and globals, so all globals are exported.
 type image struct {
 	code    []byte
 	data    []segment
@@ -52,7 +52,8 @@ func newImage(file []byte) (i *image, err error) {
 		return nil, errors.New("it is not a WebAssembly module")
 	}
 	i = &image{code: slices.Clone(file[:header])}
-	runs, breathe, memory := false, 0, 0
+	breathe, memory := 0, 0
+	i.names = findNames(wasm.Read(file[header:]))
 	for r := wasm.Read(file[header:]); len(r.Rest()) > 0; {
 		id := r.Byte()
 		body := r.Bytes(r.Number())
@@ -65,9 +66,11 @@ func newImage(file []byte) (i *image, err error) {
 			}
 			continue
 		case importSection:
-			if i.imports, breathe = countImports(wasm.Read(body)); breathe < 0 {
-				return nil, fmt.Errorf("it has no function %s", breatheCall)
+			imports := readImports(wasm.Read(body))
+			if !slices.Contains(imports, hostModule+"."+attachCall) {
+				return nil, errors.New("this version of seedbed has not built it")
 			}
+			i.imports, breathe = len(imports), slices.Index(imports, hostModule+"."+breatheCall)
 		case globalSection:
 			body = withCounter(wasm.Read(body))
 			i.globals = wasm.Read(body).Number()
@@ -76,19 +79,18 @@ func newImage(file []byte) (i *image, err error) {
 		case codeSection:
 			body = wasm.Improve(body, memory, breathe, i.globals-1)
 		case exportSection:
-			runs = slices.Contains(readExports(wasm.Read(body)), entryPoint)
-			body = exportGlobals(wasm.Read(body), i.globals)
-		case customSection:
-			if r := wasm.Read(body); string(r.Bytes(r.Number())) == "name" {
-				i.names = body
+			resume := slices.Index(i.functionNames(), resumePoint)
+			if resume < 0 {
+				return nil, errors.New("its functions have no names")
 			}
+			body = extendExports(wasm.Read(body), i.globals, i.imports+resume)
 		}
 		i.code = append(i.code, id)
 		i.code = binary.AppendUvarint(i.code, uint64(len(body)))
 		i.code = append(i.code, body...)
 	}
-	if !runs {
-		return nil, fmt.Errorf("it has no function %s", entryPoint)
+	if i.imports == 0 {
+		return nil, errors.New("it is not a Go program")
 	}
 	return i, nil
 }
@@ -107,10 +109,10 @@ func (i *image) unchangedBytes(memory []byte) int {
 	return n
 }
 
-// Functions that a program has: one runs what comes before main, the other main.
+// Functions that a program has: one starts it, and the other resumes it after it has returned to the host.
 const (
-	initialise = "_initialize"
-	entryPoint = "seedbed_main"
+	entryPoint  = "_start"
+	resumePoint = "wasm_pc_f_loop"
 )
 
 func readSegments(r *wasm.Reader) ([]segment, error) {
@@ -127,29 +129,25 @@ func readSegments(r *wasm.Reader) ([]segment, error) {
 	return list, nil
 }
 
-func readExports(r *wasm.Reader) (names []string) {
+// findNames returns the section with the names of functions, or nil.
+func findNames(sections *wasm.Reader) []byte {
+	for len(sections.Rest()) > 0 {
+		id, body := sections.Byte(), sections.Bytes(sections.Number())
+		if r := wasm.Read(body); id == customSection && string(r.Bytes(r.Number())) == "name" {
+			return body
+		}
+	}
+	return nil
+}
+
+// readImports lists a program's imports as module.name. Go imports nothing but functions.
+func readImports(r *wasm.Reader) (names []string) {
 	for range r.Number() {
-		names = append(names, string(r.Bytes(r.Number())))
+		names = append(names, string(r.Bytes(r.Number()))+"."+string(r.Bytes(r.Number())))
 		r.Byte()
 		r.Number()
 	}
 	return names
-}
-
-// countImports counts the functions that a program imports, and returns which of them is to be called by loops; -1 if it is not there. Go
-// imports nothing but functions.
-func countImports(r *wasm.Reader) (count, breathe int) {
-	breathe = -1
-	count = r.Number()
-	for i := range count {
-		module, name := string(r.Bytes(r.Number())), string(r.Bytes(r.Number()))
-		r.Byte()
-		r.Number()
-		if module == breathModule && name == breatheCall {
-			breathe = i
-		}
-	}
-	return count, breathe
 }
 
 // withCounter adds the global that loops count down.
@@ -170,14 +168,18 @@ func initialMemory(r *wasm.Reader) int {
 // globalName is what a global is exported as.
 func globalName(i int) string { return fmt.Sprintf("global%d", i) }
 
-func exportGlobals(r *wasm.Reader, globals int) []byte {
-	const global = 3
-	section := binary.AppendUvarint(nil, uint64(r.Number()+globals))
+// extendExports adds all globals, and the function that resumes the program.
+func extendExports(r *wasm.Reader, globals, resume int) []byte {
+	const function, global = 0, 3
+	section := binary.AppendUvarint(nil, uint64(r.Number()+globals+1))
 	section = append(section, r.Rest()...)
-	for i := range globals {
-		name := globalName(i)
+	export := func(name string, kind byte, index int) {
 		section = append(binary.AppendUvarint(section, uint64(len(name))), name...)
-		section = binary.AppendUvarint(append(section, global), uint64(i))
+		section = binary.AppendUvarint(append(section, kind), uint64(index))
 	}
+	for i := range globals {
+		export(globalName(i), global, i)
+	}
+	export(resumePoint, function, resume)
 	return section
 }

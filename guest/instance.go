@@ -15,7 +15,8 @@ type instance struct {
 	memory
 	module  api.Module
 	globals []api.MutableGlobal
-	blank   snapshot // the size and the globals that it was made with
+	counter api.MutableGlobal // the last of them, which loops count down
+	blank   snapshot          // the size and the globals that it was made with
 }
 
 // loadInstance gives a process an instance that is as a snapshot has it. With nil it is as new, and its memory is zero.
@@ -50,6 +51,7 @@ func (p *Program) newInstance() (*instance, error) {
 	for i := range p.image.globals {
 		in.globals = append(in.globals, in.module.ExportedGlobal(globalName(i)).(api.MutableGlobal))
 	}
+	in.counter = in.globals[len(in.globals)-1]
 	in.blank.size, in.blank.globals = int(in.module.Memory().Size()), in.readGlobals()
 	return in, nil
 }
@@ -69,6 +71,7 @@ func (in *instance) resetState(g *process, s *snapshot) error {
 	for i, value := range s.globals {
 		in.globals[i].Set(value)
 	}
+	g.counted = uint32(in.counter.Get())
 	return nil
 }
 

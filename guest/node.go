@@ -1,12 +1,9 @@
 package guest
 
 import (
-	"fmt"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -27,7 +24,7 @@ type node struct {
 	program *Program
 	options *Options
 	starts  map[sim.NodeID]int // of the program, over all incarnations
-	machine *machine
+	machine *kernel.Machine
 	process *process // the latest
 	end     Ended    // of the one before
 }
@@ -37,55 +34,54 @@ func (n *node) runNode(p *sim.Proc) {
 	if name == "" {
 		name = p.ID().String()
 	}
-	m := newMachine(p, n.options, name)
-	n.machine = m
-	if n.options.Console != nil {
-		m.console = n.options.Console()
+	config := kernel.Config{
+		Name: name, Hosts: n.options.Hosts, Files: n.options.Files, POSIX: n.options.POSIX, LyingSync: n.options.LyingSync,
+		Contact: n.options.Contact, Unsupported: n.options.Unsupported,
 	}
+	var console Console
+	if n.options.Console != nil {
+		console = n.options.Console()
+		config.Receive = func(msg sim.Message) { console.Receive(p.Env, msg) }
+	}
+	m := kernel.Boot(p, config)
+	n.machine = m
 	if n.starts[p.ID()] == 0 {
-		m.idleFor(n.options.Delay)
+		m.IdleFor(n.options.Delay)
 	}
 	again := n.options.Again
 	if again == 0 {
 		again = time.Second
 	}
 	for {
-		clear(m.heard)
 		p.Emit(Started{n.options.Args[0]})
-		n.process = newProcess(m, n.options, n.program)
+		n.process = &process{options: n.options, program: n.program}
 		start := n.starts[p.ID()]
 		n.starts[p.ID()]++
-		n.end = n.process.runProgram(start)
+		n.end = n.process.runProgram(m, name, start, console)
 		n.process = nil
 		p.Emit(n.end)
-		if again < 0 && !m.stopping || n.end.Exhausted != "" {
-			m.idleFor(sim.Forever)
+		if again < 0 && !m.Stopping() || n.end.Exhausted != "" {
+			m.IdleFor(sim.Forever)
 		}
-		m.idleFor(max(again, 0)) // a program that was stopped waits for Start, not for a boot
-		for m.stopping {
-			m.waitForEvent(never)
-		}
+		m.IdleFor(max(again, 0)) // a program that was stopped waits for Start, not for a boot
+		m.IdleWhileStopping()
 	}
 }
 
-// defaultFiles are the files that each machine has.
-func defaultFiles(o *Options, name string, id sim.NodeID) map[string]string {
-	var hosts strings.Builder
-	fmt.Fprintf(&hosts, "127.0.0.1 localhost\n%s %s\n", Address(id), name)
-	for _, other := range slices.Sorted(maps.Keys(o.Hosts)) {
-		if other != name {
-			fmt.Fprintf(&hosts, "%s %s\n", Address(o.Hosts[other]), other)
-		}
-	}
-	files := map[string]string{"etc/hosts": hosts.String(), "etc/nsswitch.conf": "hosts: files\n", "etc/hostname": name + "\n"}
-	maps.Copy(files, o.Files)
-	return files
-}
+// Address is the address of a node, as its programs see it.
+func Address(id sim.NodeID) string { return kernel.Address(id) }
+
+// Signal sends a signal to the program of a node, such as 15 for SIGTERM: what a service manager does to stop it. Once it has
+// ended, only Start starts it again. It is for World.Do.
+func Signal(env sim.Env, number int) { kernel.Signal(env, number) }
+
+// Start has a program that was stopped by a signal start again. It is for World.Do.
+func Start(env sim.Env) { kernel.Start(env) }
 
 // HasHeard reports whether a node that Nodes has made has got anything from another one since its program started.
 func HasHeard(n sim.Node, from sim.NodeID) bool {
 	m := n.(*node).machine
-	return m != nil && m.heard[from]
+	return m != nil && m.HasHeard(from)
 }
 
 // State is what readers see of a node.
@@ -101,5 +97,5 @@ func (n *node) Inspect() any {
 	if n.process == nil {
 		return State{Ended: n.end}
 	}
-	return State{Runs: true, Said: n.process.last, Listens: n.process.listeningPorts()}
+	return State{Runs: true, Said: n.process.last, Listens: n.process.kernel.ListeningPorts()}
 }

@@ -4,7 +4,8 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
 // WASI's subscriptions and events, as they lie in memory.
@@ -17,92 +18,61 @@ const (
 	ofWrite = 2
 )
 
-// subscription is what a program waits for.
+// subscription is a descriptor or a timeout for which the runtime waits.
 type subscription []byte
 
-func (s subscription) userdata() uint64   { return binary.LittleEndian.Uint64(s) }
-func (s subscription) kind() byte         { return s[8] }
-func (s subscription) descriptor() uint32 { return binary.LittleEndian.Uint32(s[16:]) }
-
-// timeout is when a subscription of the clock is due.
-func (s subscription) timeout(now time.Duration) time.Duration {
-	const absolute = 1
-	t := time.Duration(binary.LittleEndian.Uint64(s[24:]))
-	if binary.LittleEndian.Uint16(s[40:])&absolute == 0 {
-		t += now
-	}
-	if t < 0 {
-		return never
-	}
-	return t
+func (s subscription) userdata() uint64  { return binary.LittleEndian.Uint64(s) }
+func (s subscription) kind() byte        { return s[8] }
+func (s subscription) descriptor() int32 { return int32(binary.LittleEndian.Uint32(s[16:])) }
+func (s subscription) timeout() time.Duration {
+	return time.Duration(binary.LittleEndian.Uint64(s[24:]))
 }
 
-// shortest is the time that a program sleeps at least, as one that Go compiled does on Linux. Programs count on it: some ask a clock
-// that stands still for milliseconds, and set a timer of nanoseconds until it has moved.
-const shortest = time.Millisecond
-
-// poll waits until one of n subscriptions has come about: this is where a program lets time pass.
-func (c call) poll(in, out, n, events uint32) error {
-	subscribed, ok := c.memory.read(in, n*subscriptionSize)
-	if !ok {
-		return wasi.EINVAL
+// canPoll returns the error of adding a descriptor to the runtime's poller.
+func canPoll(c call) uint32 {
+	if !c.kernel.CanPoll(int32(c.uint32Arg(0))) {
+		return uint32(linux.EPERM)
 	}
-	until, alarm := never, uint64(0)
-	for i := range n {
-		if s := subscription(subscribed[i*subscriptionSize:]); s.kind() == ofClock {
-			if t := s.timeout(c.clock); t < until { // the timeout was made from the last reading
-				until, alarm = t, s.userdata()
-			}
-		}
-	}
-	if elapsed := c.Elapsed(); until > max(c.clock, elapsed) {
-		until = max(until, elapsed+shortest)
-	}
-	for {
-		ready := c.writeReadyEvents(subscribed, out)
-		if ready == 0 && until <= max(c.clock, c.Elapsed()) {
-			c.writeEvent(out, alarm, ofClock, 0)
-			ready = 1
-		}
-		if ready > 0 {
-			c.memory.write32(events, ready)
-			return nil
-		}
-		c.readings, c.calls, c.breaths, c.printed = 0, 0, 0, 0
-		c.maybeWriteBack()
-		c.waitForEvent(until)
-		c.maybeDie()
-	}
+	return 0
 }
 
-// writeReadyEvents writes an event for each descriptor that is, and returns how many are.
-func (c call) writeReadyEvents(subscribed []byte, out uint32) (count uint32) {
+// poll waits for a descriptor, the end of a blocked system call, or a timeout. The runtime ignores events of the clock, so there are none.
+func poll(c call) uint32 {
+	c.put32(3, 0)
+	if c.kernel == nil {
+		return 0
+	}
+	subscribed, _ := c.memory.read(c.uint32Arg(0), c.uint32Arg(2)*subscriptionSize)
+	now, until := c.kernel.Monotonic(), kernel.Never
+	if s := subscription(subscribed); s.kind() == ofClock && s.timeout() < kernel.Never-now { // the runtime puts it first
+		until = now + s.timeout()
+	}
+	if until > now {
+		c.blocked, c.readings, c.printed = c.turns, 0, 0
+	}
+	idled := c.kernel.Wait(until, func() bool {
+		c.kernel.Resume(c.resumeCall)
+		ready := c.writeReadyEvents(subscribed, c.uint32Arg(1))
+		c.put32(3, ready)
+		return ready > 0 || c.memory.read32(c.shared+resumedOffset) != 0
+	})
+	if idled {
+		c.idled = c.turns
+	}
+	return 0
+}
+
+// writeReadyEvents writes an event for each descriptor that is ready, and returns their number.
+func (g *process) writeReadyEvents(subscribed []byte, out uint32) (count uint32) {
+	awaited := [...]linux.Events{ofRead: linux.Readable | linux.POLLNVAL, ofWrite: linux.Writable | linux.POLLNVAL}
 	for ; len(subscribed) > 0; subscribed = subscribed[subscriptionSize:] {
-		s := subscription(subscribed)
-		if s.kind() == ofClock {
-			continue
+		if s := subscription(subscribed); s.kind() != ofClock && g.kernel.Poll(s.descriptor())&awaited[s.kind()] != 0 {
+			e, _ := g.memory.read(out+count*eventSize, eventSize)
+			clear(e)
+			binary.LittleEndian.PutUint64(e, s.userdata())
+			e[10] = s.kind()
+			count++
 		}
-		d, err := c.descriptor(s.descriptor())
-		switch {
-		case err != nil:
-			c.writeEvent(out+count*eventSize, s.userdata(), s.kind(), wasi.EBADF)
-		case s.kind() == ofRead && d.readable() || s.kind() == ofWrite && d.writable():
-			c.writeEvent(out+count*eventSize, s.userdata(), s.kind(), 0)
-		default:
-			continue
-		}
-		count++
 	}
 	return count
-}
-
-func (c call) writeEvent(at uint32, userdata uint64, kind byte, err wasi.Errno) {
-	e, ok := c.memory.read(at, eventSize)
-	if !ok {
-		return
-	}
-	clear(e)
-	binary.LittleEndian.PutUint64(e, userdata)
-	binary.LittleEndian.PutUint16(e[8:], uint16(err))
-	e[10] = kind
 }

@@ -1,96 +1,69 @@
 package guest
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
-	"github.com/tetratelabs/wazero/sys"
-
-	"github.com/seedbed-sim/seedbed/guest/files"
-	"github.com/seedbed-sim/seedbed/guest/tcp"
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 )
 
-// process is one life of a program, from its start to its end.
+// process is one run of a program: an instance of its WebAssembly, joined to a process of the kernel.
 type process struct {
-	*machine
 	options  *Options
 	program  *Program
 	context  context.Context // of its calls
 	instance *instance
 	memory   view
+	kernel   *kernel.Process // nil while a snapshot is made
+	scheduler
 
-	descriptors []descriptor // by number; nil is free
-	maps        []*mapping
-	wroteBack   time.Duration     // when all of them were last written to their files
-	handled     map[uint32]uint32 // what the program does with signals: byDefault, byItself or ignored
+	clockOffset time.Duration // from the kernel's monotonic clock to the runtime's
+	earlySeed   uint64        // of its randomness while a snapshot is made
 
-	clock    time.Duration // the latest reading of the monotonic clock
-	readings int           // of it, without a pause
-	calls    int           // without a pause
-	breaths  int           // without a pause
-	printed  int           // bytes, without a pause
-
-	line    []byte // that is not finished
-	spoken  []byte // likewise, for the console
-	last    string // that was
+	printed int    // bytes, without a pause
+	last    string // the latest line
 	why     string // the program said that it dies: of a panic, or a fatal error
 	starved bool   // more memory was asked for than there is
-	looked  bool   // at the disk, the network or signals, which no snapshot keeps
 }
 
-func newProcess(m *machine, o *Options, p *Program) *process {
-	root, err := m.tree.Open("", files.Directory)
-	if err != nil {
-		panic("guest: a tree has no root: " + err.Error())
+// runProgram runs the program on a machine, from its start, of which this is the number, to its end. console may be nil.
+func (g *process) runProgram(m *kernel.Machine, name string, start int, console Console) Ended {
+	defer g.releaseInstance()
+	s := g.program.snapshot(g.options, name, start)
+	if s.end != nil {
+		return *s.end
 	}
-	g := &process{machine: m, options: o, program: p, handled: map[uint32]uint32{}}
-	g.descriptors = []descriptor{input{}, output{process: g}, output{process: g}, &opened{file: root}}
-	if o.Console != nil {
-		g.descriptors[0], g.descriptors[1] = &typed{process: g}, output{process: g, spoken: true}
-	}
-	m.tree.Written, m.tree.Settle = g.updateMappings, g.flushMappings
-	m.signals = nil // they were for the program before, which may have ended of them
-	return g
-}
-
-// runProgram runs the program from its start, of which this is the number, to its end.
-func (g *process) runProgram(start int) Ended {
-	defer g.close()
-	if s := g.program.snapshot(g.options, g.name, start); s == nil {
-		if err := g.runUpToMain(); err != nil {
-			return g.describeExit(err)
-		}
-	} else if err := g.restoreSnapshot(s); err != nil {
+	if err := g.loadInstance(s); err != nil {
 		return g.describeExit(err)
 	}
-	if t, ok := g.descriptors[0].(*typed); ok {
-		g.console.Start(g.Env, t)
+	output := &lineWriter{process: g, handle: g.emitLine}
+	exec := kernel.Exec{Args: g.options.Args, Env: g.options.Env, Memory: addressSpace{g}, Stdout: output, Stderr: output}
+	if assert := g.options.Assert; assert != nil {
+		exec.Devices = map[string]func() io.Writer{AssertFile: func() io.Writer {
+			return &lineWriter{process: g, handle: func(line string) { assert(m.Env, line) }}
+		}}
 	}
-	_, err := g.instance.module.ExportedFunction(entryPoint).Call(g.context)
+	if console != nil {
+		exec.Stdin, exec.Stdout = &kernel.Input{}, &lineWriter{process: g, handle: func(line string) { console.Print(m.Env, line) }}
+		console.Start(m.Env, exec.Stdin)
+	}
+	g.kernel = m.Start(exec)
+	defer g.kernel.Close()
+	g.shared, g.clockOffset = s.attached, s.clock-g.kernel.Monotonic()
+	_, err := g.instance.module.ExportedFunction(resumePoint).Call(g.context)
 	g.maybeEnd()
-	if len(g.line) > 0 {
-		g.writeOutput([]byte{'\n'})
+	if len(output.begun) > 0 {
+		output.finishLine()
 	}
 	return g.describeExit(err)
 }
 
-// close frees what the program has, as a kernel does.
-func (g *process) close() {
-	if !g.Over() {
-		g.flushMappings(nil)
-	}
-	for _, d := range g.descriptors {
-		if d != nil {
-			d.close()
-		}
-	}
-	g.tree.Written, g.tree.Settle = nil, nil
+func (g *process) releaseInstance() {
 	if g.instance != nil {
 		g.program.pool.put(g.instance)
 	}
@@ -98,26 +71,25 @@ func (g *process) close() {
 
 // describeExit says what the end of a program was.
 func (g *process) describeExit(err error) Ended {
-	var exit *sys.ExitError
+	var exit *kernel.Exit
 	var used *exhausted
-	var by *killed
 	switch {
-	case err == nil:
-		return Ended{}
 	case errors.As(err, &used):
 		why := used.Error()
 		if callers, computes := strings.CutPrefix(why, endless); computes {
 			why = endless + findFailingCaller(err) + callers
 		}
 		return Ended{Code: 137, Why: why, Exhausted: used.what}
-	case errors.As(err, &by):
-		return Ended{Code: 128 + by.signal, Why: by.Error()}
+	case errors.As(err, &exit) && exit.Signal != 0:
+		return Ended{Code: exit.Code, Why: exit.Error()}
 	case g.starved:
 		return Ended{Code: 2, Why: fmt.Sprintf("it asked for more than %d MiB of memory", g.memoryLimit()>>20), Exhausted: "memory"}
-	case errors.As(err, &exit):
-		return Ended{Code: int(exit.ExitCode()), Why: g.why}
+	case exit != nil && exit.Code == 0:
+		return Ended{}
+	case exit != nil:
+		return Ended{Code: exit.Code, Why: g.why}
 	}
-	return Ended{Code: 2, Why: cmp.Or(g.why, firstLine(err.Error()))} // Go aborts after it has printed why
+	return Ended{Code: 2, Why: cmp.Or(g.why, firstLine(fmt.Sprint(err)))} // Go aborts after it has printed why
 }
 
 func firstLine(text string) string {
@@ -132,100 +104,9 @@ type exhausted struct{ what, text string }
 
 func (e *exhausted) Error() string { return e.text }
 
-// What a program may do without a pause. A real one comes to a hundredth of it.
-const (
-	mostCalls   = 10_000_000
-	mostPrinted = 64 << 20
-)
-
 // maybeEnd ends a program whose node has crashed while it ran: nothing that it does counts any more.
 func (g *process) maybeEnd() {
-	if g.Over() {
-		g.Sleep(0)
+	if g.kernel.Over() {
+		g.kernel.Sleep(0)
 	}
-}
-
-// now reads the monotonic clock. A program computes in no time, so one that waits for time to pass in a loop would wait for
-// ever: each reading takes a nanosecond, many in a row a microsecond each, and that time really passes.
-func (g *process) now() time.Duration {
-	tick := time.Nanosecond
-	if g.readings++; g.readings > 1000 {
-		tick = time.Microsecond
-	}
-	elapsed := g.Elapsed()
-	g.clock = max(g.clock+tick, elapsed+1)
-	if ahead := g.clock - elapsed; ahead > time.Millisecond {
-		g.Sleep(ahead)
-	}
-	return g.clock
-}
-
-// writeOutput takes what the program writes to its output, and tells of it line by line.
-func (g *process) writeOutput(text []byte) { g.splitLines(&g.line, text, g.emitLine) }
-
-// writeConsole does the same for the console.
-func (g *process) writeConsole(text []byte) {
-	if g.console == nil { // it is before main
-		g.looked = true
-		return
-	}
-	g.splitLines(&g.spoken, text, func(line string) { g.console.Print(g.Env, line) })
-}
-
-// splitLines adds text to a line, and tells of each that is finished.
-func (g *process) splitLines(begun *[]byte, text []byte, tell func(line string)) {
-	if g.printed += len(text); g.printed > mostPrinted {
-		panic(&exhausted{"output", fmt.Sprintf("it printed more than %d MiB without a pause", mostPrinted>>20)})
-	}
-	for {
-		line, rest, whole := bytes.Cut(text, []byte{'\n'})
-		*begun = append(*begun, line...)
-		if !whole {
-			return
-		}
-		said := string(*begun)
-		*begun, text = (*begun)[:0], rest
-		tell(said)
-	}
-}
-
-func (g *process) emitLine(line string) {
-	if g.why == "" && (strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")) {
-		g.why = line
-	}
-	g.last = line
-	g.Logf("%s", line)
-	if g.options.Line != nil {
-		g.options.Line(g.Env, line)
-	}
-}
-
-// addDescriptor gives a descriptor the lowest free number.
-func (g *process) addDescriptor(d descriptor) uint32 {
-	g.looked = true
-	for i, o := range g.descriptors {
-		if o == nil {
-			g.descriptors[i] = d
-			return uint32(i)
-		}
-	}
-	g.descriptors = append(g.descriptors, d)
-	return uint32(len(g.descriptors) - 1)
-}
-
-func (g *process) descriptor(number uint32) (descriptor, error) {
-	if int64(number) >= int64(len(g.descriptors)) || g.descriptors[number] == nil {
-		return nil, wasi.EBADF
-	}
-	return g.descriptors[number], nil
-}
-
-// listeningPorts are those at which the program listens.
-func (g *process) listeningPorts() (list []uint16) {
-	for _, d := range g.descriptors {
-		if l, listens := d.(listener); listens && l.Families()[0] != tcp.Unix {
-			list = append(list, l.Port())
-		}
-	}
-	return list
 }

@@ -1,4 +1,4 @@
-// Package guest runs a real Go program as a node of a simulated world: one that knows nothing of it, compiled for wasip1 by
+// Package guest runs a real Go program as a node of a simulated world: one that knows nothing of it, compiled to WebAssembly by
 // package guest/build. Its clocks, randomness, files, sockets, arguments and variables are those of its node, so that all faults
 // reach it and one seed decides what it does. It is not a sandbox for strangers' code, and it runs one thread.
 //
@@ -59,7 +59,7 @@ func compileImage(image *image, compiled wazero.CompilationCache) (_ *Program, e
 	}
 	ctx := context.Background()
 	p := &Program{image: image, runtime: wazero.NewRuntimeWithConfig(ctx, config)}
-	if err := errors.Join(registerHostModule(ctx, p.runtime, "wasi_snapshot_preview1", wasiCalls), registerHostModule(ctx, p.runtime, "seedbed", nodeCalls)); err != nil {
+	if err := errors.Join(registerHostModule(ctx, p.runtime, "wasi_snapshot_preview1", wasiCalls), registerHostModule(ctx, p.runtime, hostModule, hostCalls)); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	p.module, err = p.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), image.code)

@@ -16,22 +16,25 @@ const (
 	mostFrames     = 12
 )
 
-// describeStack says which functions the program is in, the latest first.
-func (g *process) describeStack() string {
+// describeStack says which functions a goroutine is in, the latest first. Its stack begins at from. If it is not running, savedPC is the
+// address of its program counter.
+func (g *process) describeStack(from, savedPC uint32) string {
 	functions := g.program.image.functionNames()
-	from := uint32(g.instance.globals[stackGlobal].Get())
 	stack, _ := g.memory.read(from, min(mostStackBytes, uint32(len(g.memory))-from))
+	if savedPC != 0 {
+		stack = slices.Concat(g.memory[savedPC:savedPC+8], stack)
+	}
 	var frames []string
 	for ; len(stack) >= 8 && len(frames) < mostFrames; stack = stack[8:] {
 		block, function := int(stack[0])|int(stack[1])<<8, (int(stack[2])|int(stack[3])<<8|int(stack[4])<<16)-firstFunction
-		if block == 0 || function < 0 || function >= len(functions) || stack[5]|stack[6]|stack[7] != 0 {
+		if block == 0 && len(frames) > 0 || function < 0 || function >= len(functions) || stack[5]|stack[6]|stack[7] != 0 {
 			continue
 		}
 		name := functions[function]
 		if name == "runtime.goexit" || name == "runtime.main" {
 			break
 		}
-		if !slices.Contains(frames, name) {
+		if !slices.Contains(frames, name) && !strings.HasPrefix(name, "runtime.gosched") {
 			frames = append(frames, name)
 		}
 		if name == "main.main" { // what follows is ours, or left over from earlier calls
@@ -49,7 +52,7 @@ func findFailingCaller(err error) string {
 	const call = 2 // after a title, and the call itself
 	_, trace, _ := strings.Cut(err.Error(), "wasm stack trace:")
 	if lines := strings.Split(trace, "\n"); len(lines) > call {
-		if name, _, ok := strings.Cut(strings.TrimSpace(lines[call]), "("); ok {
+		if name, _, ok := strings.Cut(strings.TrimSpace(lines[call]), "("); ok && !strings.Contains(name, "findRunnable") {
 			return strings.TrimPrefix(name, ".") + " ← "
 		}
 	}

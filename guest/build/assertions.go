@@ -96,7 +96,7 @@ func (p *preparation) enableSDK(list func() error) error {
 	switch {
 	case !p.lacksSDKTag():
 	case p.tests:
-		p.tags = strings.Join(append(strings.FieldsFunc(p.tags, func(c rune) bool { return c == ',' || c == ' ' }), sdkOn), ",")
+		p.tags = strings.Join(append(splitTags(p.tags), sdkOn), ",")
 		return list()
 	case p.stderr != nil:
 		fmt.Fprintf(p.stderr, "warning: assertions of the Antithesis SDK are not checked without the build tag %s\n", sdkOn)

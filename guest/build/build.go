@@ -1,10 +1,14 @@
-// Package build compiles a Go program for a node of a simulated world. The program stays as it is: no file of its module
-// changes. What it needs to listen, to sync its files or to get signals is added to the standard library while it is compiled.
+// Package build compiles a Go program for a node of a simulated world. The program stays as it is: no file of its module changes.
+//
+// The result is WebAssembly, but it is made of the files that the program, its dependencies and the standard library have for
+// linux/amd64. Only the runtime is that of wasip1, with additions that pass system calls to the node. A package that needs assembly
+// or cgo falls back to other files of its own.
 //
 // [Build] makes the program, and [Inspect] says which packages of it cannot run on a node, and who imports them.
 package build
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -27,13 +32,14 @@ type Options struct {
 
 // A Program is one that Build has made.
 type Program struct {
-	File    string        // WebAssembly, for wasip1
+	File    string        // WebAssembly
 	Package string        // its import path
 	Module  string        // the module of that package
 	Release string        // of Go, such as "go1.26.8"
 	Took    time.Duration // little, if the program was there and had not changed
 
 	Assertions []Assertion // that some run must come to
+	Deviations []Obstacle  // packages that are built otherwise than in production
 }
 
 // Build compiles a program. If it cannot be compiled, the error is a [ReleaseError], a list of [Obstacles], or what the go
@@ -64,38 +70,73 @@ func (p *preparation) build(ctx context.Context, file string) (_ *Program, err e
 	}
 	return &Program{
 		File: file, Package: p.main.ImportPath, Module: p.main.modulePath(), Release: p.release, Took: time.Since(p.start),
-		Assertions: assertions,
+		Assertions: assertions, Deviations: p.listDeviations(),
 	}, nil
 }
 
-// compile runs the go command, which leaves the file alone if it is up to date.
+// compile runs the go command, which leaves the file alone if it is up to date. Packages that fail get their next target.
 func (p *preparation) compile(ctx context.Context, file string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
-	// A reactor runs package initialisation and returns: that is where snapshots are taken. Stacks need the names of functions,
-	// so only the tables for debuggers are left out.
 	command, mode := "build", []string{"-buildvcs=false"}
 	if p.tests {
 		command, mode = "test", []string{"-c", "-vet=off"}
 	}
-	output := []string{"-o", file, "-trimpath", "-buildmode=c-shared", "-ldflags=-w", p.path}
-	if _, err := p.runGo(ctx, command, slices.Concat(p.flags, mode, output)...); err != nil {
-		return p.explainBuildError(ctx, err)
+	for {
+		flags, err := p.prepareFlags(ctx)
+		if err != nil {
+			return err
+		}
+		// Stacks need the names of functions, so only the tables for debuggers are left out.
+		output := []string{"-o", file, "-ldflags=-w -checklinkname=0", p.path}
+		_, failure := p.forWebAssembly().runGo(ctx, command, slices.Concat(flags, mode, output)...)
+		if failure == nil || ctx.Err() != nil {
+			return failure
+		}
+		failed, err := p.listFailures(ctx, flags)
+		if err != nil {
+			return err
+		}
+		if again, err := p.fallBack(failed); err != nil || !again {
+			return cmp.Or(err, p.explainFailures(failed), failure)
+		}
 	}
-	return nil
+}
+
+// preemptibleLoops adds a check for preemption to every loop outside the standard library: WebAssembly has no signals that could
+// interrupt a goroutine that calls no function.
+var preemptibleLoops = []string{"-gcflags=all=-d=ssa/insert_resched_checks/on", "-gcflags=std="}
+
+// prepareFlags writes the overlay for the current ports, and returns the flags with which packages are compiled.
+func (p *preparation) prepareFlags(ctx context.Context) ([]string, error) {
+	if err := p.choosePorts(ctx); err != nil {
+		return nil, err
+	}
+	o := newOverlay()
+	if err := p.overlayLibrary(o); err != nil {
+		return nil, err
+	}
+	if err := p.overlayPackages(ctx, o); err != nil {
+		return nil, err
+	}
+	file, err := o.writeJSON(p.cache)
+	return slices.Concat(p.tagFlags(), preemptibleLoops, []string{"-trimpath", "-overlay=" + file}), err
 }
 
 // preparation is all that the go command needs to compile one program.
 type preparation struct {
 	*toolchain
-	start    time.Time
-	tags     string
-	tests    bool
-	flags    []string // -overlay and -tags
-	packages []*listed
-	main     *listed
-	path     string // of the package whose program, or whose tests, main is
+	start                 time.Time
+	tags                  string
+	releaseTags, toolTags []string
+	tests                 bool
+
+	packages   []*listed
+	ports      map[string]*port // by directory, for packages outside the standard library
+	main       *listed
+	path       string // of the package whose program, or whose tests, main is
+	dirOfTests string // of that package
 }
 
 func prepareBuild(ctx context.Context, options Options) (_ *preparation, err error) {
@@ -108,16 +149,10 @@ func prepareBuild(ctx context.Context, options Options) (_ *preparation, err err
 		return nil, err
 	}
 	defer t.cache.releaseOnError(&err)
-	p := &preparation{toolchain: t, start: start, tags: options.Tags, tests: options.Tests}
-	pkg := options.Package
-	if pkg == "" {
-		pkg = "."
-	}
+	p := &preparation{toolchain: t, start: start, tags: options.Tags, tests: options.Tests, ports: map[string]*port{}}
+	pkg := cmp.Or(options.Package, ".")
 	list := func() (err error) {
-		if p.tags != "" {
-			p.flags = []string{"-tags=" + p.tags}
-		}
-		p.packages, err = t.listDependencies(ctx, pkg, p.listFlags())
+		p.packages, err = t.listDependencies(ctx, pkg, append(p.tagFlags(), p.testFlags()...))
 		return err
 	}
 	if err := list(); err != nil {
@@ -129,19 +164,7 @@ func prepareBuild(ctx context.Context, options Options) (_ *preparation, err err
 	if err := p.chooseProgram(pkg); err != nil {
 		return nil, err
 	}
-	added := []string{"_library"}
-	if p.tests {
-		added = append(added, "_testing")
-	}
-	o := &overlay{cache: t.cache, replace: map[string]string{}}
-	if err := t.addToLibrary(o, added); err != nil {
-		return nil, err
-	}
-	if err := t.addToModules(ctx, o, p.packages); err != nil {
-		return nil, err
-	}
-	file, err := o.writeJSON()
-	p.flags = append(p.flags, "-overlay="+file)
+	p.releaseTags, p.toolTags, err = t.readImplicitTags(ctx)
 	return p, err
 }
 
@@ -157,12 +180,18 @@ func refuseFile(o Options) error {
 	return fmt.Errorf("%s is a file, but nodes run Go programs compiled from source: name a main package, such as ./cmd/server", o.Package)
 }
 
-// listFlags are flags for the list of packages.
-func (p *preparation) listFlags() []string {
+func (p *preparation) tagFlags() []string { return tagFlags(p.tags) }
+
+func tagFlags(tags string) []string {
+	return []string{"-tags=" + strings.Join(append(splitTags(tags), seedbedTag), ",")}
+}
+
+// testFlags make the go command list the packages of tests, if those are built.
+func (p *preparation) testFlags() []string {
 	if p.tests {
-		return append(slices.Clip(p.flags), "-test")
+		return []string{"-test"}
 	}
-	return p.flags
+	return nil
 }
 
 // chooseProgram finds the program among the packages that were listed for pkg.
@@ -183,7 +212,7 @@ func (p *preparation) chooseProgram(pkg string) error {
 	if named == nil {
 		return fmt.Errorf("%s is not a package", pkg)
 	}
-	p.path = named.ImportPath
+	p.path, p.dirOfTests = named.ImportPath, named.Dir
 	switch {
 	case (p.tests || named.Name != "main") && named.Error != nil:
 		return errors.New(firstMessage(named.Error.Err))

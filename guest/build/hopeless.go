@@ -31,7 +31,7 @@ func (p *preparation) findHopeless(file string) (Obstacles, error) {
 		return nil, err
 	}
 	var found Obstacles
-	for _, l := range p.packages {
+	for _, l := range p.reachable() {
 		if l.Standard {
 			continue
 		}

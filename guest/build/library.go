@@ -1,17 +1,14 @@
 package build
 
 import (
-	"bytes"
 	"embed"
 	"fmt"
 	"go/ast"
-	"go/format"
 	"go/parser"
 	"go/token"
 	"go/types"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -37,6 +34,35 @@ type aside struct {
 
 func (a aside) String() string { return "func " + a.name + strings.TrimPrefix(a.signature, "func") }
 
+// linuxPackages are the packages of the standard library that differ between systems, and stand above the runtime.
+var linuxPackages = strings.Fields(`archive/tar crypto/internal/sysrand crypto/x509 internal/fuzz internal/poll
+	internal/runtime/syscall/linux internal/syscall/unix internal/sysinfo net net/http os os/exec runtime/pprof syscall testing time`)
+
+// overlayLibrary turns the standard library into Linux's, on a runtime whose system calls go to the node.
+func (p *preparation) overlayLibrary(o *overlay) error {
+	folders := []string{"_library"}
+	if p.tests {
+		folders = append(folders, "_testing")
+	}
+	if err := p.patchLibrary(o); err != nil {
+		return err
+	}
+	if err := p.addToLibrary(o, folders); err != nil {
+		return err
+	}
+	for _, pkg := range linuxPackages {
+		dir := p.releaseFile(pkg)
+		s, err := p.selectFiles(dir, production, false)
+		if err != nil {
+			return &ReleaseError{Release: p.release, Missing: "package " + pkg}
+		}
+		if err := o.applySelection(s, dir, dir, pkg); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // addToLibrary adds our files in some folders to the standard library, and sets aside what they stand in the place of.
 func (t *toolchain) addToLibrary(o *overlay, folders []string) error {
 	asides := map[string][]aside{}
@@ -49,19 +75,17 @@ func (t *toolchain) addToLibrary(o *overlay, folders []string) error {
 			if err != nil {
 				return err
 			}
-			if err := readAsides(asides, name, source); err != nil {
-				return err
-			}
-			return o.putFile(t.releaseFile(strings.TrimPrefix(name, folder+"/")), source)
+			o.putFile(t.releaseFile(strings.TrimPrefix(name, folder+"/")), source)
+			return readAsides(asides, name, source)
 		})
 		if err != nil {
 			return err
 		}
 	}
 	for _, file := range slices.Sorted(maps.Keys(asides)) {
-		source, err := os.ReadFile(t.releaseFile(file))
+		source, err := t.readReleaseFile(o, file)
 		if err != nil {
-			return &ReleaseError{Release: t.release, Missing: "file " + file}
+			return err
 		}
 		changed, missing, err := setAside(file, source, asides[file])
 		if err != nil {
@@ -70,25 +94,18 @@ func (t *toolchain) addToLibrary(o *overlay, folders []string) error {
 		if missing != "" {
 			return &ReleaseError{Release: t.release, Missing: missing}
 		}
-		if err := o.putFile(t.releaseFile(file), changed); err != nil {
-			return err
-		}
+		o.putFile(t.releaseFile(file), changed)
 	}
-	return t.inlineAtomics(o)
+	return nil
 }
 
-// inlineAtomics has the compiler put the atomic functions on numbers where they are called. For WebAssembly they are plain reads and writes,
-// but the release makes a call of each. Those on pointers stay: whoever calls them takes care of the collector.
-func (t *toolchain) inlineAtomics(o *overlay) error {
-	const file = "internal/runtime/atomic/atomic_wasm.go"
-	source, err := os.ReadFile(t.releaseFile(file))
+func (t *toolchain) readReleaseFile(o *overlay, name string) ([]byte, error) {
+	source, err := o.readFile(t.releaseFile(name), t.releaseFile(name))
 	if err != nil {
-		return &ReleaseError{Release: t.release, Missing: "file " + file}
+		return nil, &ReleaseError{Release: t.release, Missing: "file " + name}
 	}
-	return o.putFile(t.releaseFile(file), outOfLine.ReplaceAll(source, []byte("$1")))
+	return source, nil
 }
-
-var outOfLine = regexp.MustCompile(`//go:noinline\n(func \w+\(\w+ \*u?int)`)
 
 func (t *toolchain) releaseFile(name string) string {
 	return filepath.Join(t.goroot, "src", filepath.FromSlash(name))
@@ -127,38 +144,29 @@ func readAsides(asides map[string][]aside, name string, source []byte) error {
 // setAside renames functions in a file of the release. If one is not there as we know it, missing says so.
 func setAside(file string, source []byte, asides []aside) (changed []byte, missing string, err error) {
 	files := token.NewFileSet()
-	tree, err := parser.ParseFile(files, path.Base(file), source, parser.ParseComments|parser.SkipObjectResolution)
+	tree, err := parser.ParseFile(files, path.Base(file), source, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, "", err
 	}
-	for _, a := range asides {
-		found := false
-		for _, d := range tree.Decls {
-			if f, ok := d.(*ast.FuncDecl); ok && nameOf(f) == a.name && signatureOf(f) == a.signature {
-				found = true
-				removeLinkname(f)
-				f.Name.Name = "stock" + strings.ToUpper(f.Name.Name[:1]) + f.Name.Name[1:]
-			}
+	changed = slices.Clone(source)
+	var renamed []string
+	for _, d := range slices.Backward(tree.Decls) { // so that offsets stay valid
+		f, ok := d.(*ast.FuncDecl)
+		if !ok || !slices.ContainsFunc(asides, func(a aside) bool { return a.name == nameOf(f) && a.signature == signatureOf(f) }) {
+			continue
 		}
-		if !found {
+		at := files.Position(f.Name.Pos()).Offset
+		changed = slices.Replace(changed, at, at+1, []byte("stock"+strings.ToUpper(f.Name.Name[:1]))...)
+		renamed = append(renamed, nameOf(f))
+	}
+	for _, a := range asides {
+		if !slices.Contains(renamed, a.name) {
 			return nil, fmt.Sprintf("%s in %s", a, file), nil
 		}
+		// Other packages may call it under a linked name, which ours has now.
+		changed = regexp.MustCompile(`//go:linkname `+regexp.QuoteMeta(a.name)+`\b.*`).ReplaceAll(changed, []byte("//"))
 	}
-	var out bytes.Buffer
-	err = format.Node(&out, files, tree)
-	return out.Bytes(), "", err
-}
-
-// removeLinkname takes the name away under which other packages call a function: ours may have it.
-func removeLinkname(f *ast.FuncDecl) {
-	if f.Doc == nil {
-		return
-	}
-	for _, c := range f.Doc.List {
-		if strings.HasPrefix(c.Text, "//go:linkname "+f.Name.Name) {
-			c.Text = "//"
-		}
-	}
+	return changed, "", nil
 }
 
 func nameOf(f *ast.FuncDecl) string {

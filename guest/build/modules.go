@@ -1,10 +1,8 @@
 package build
 
 import (
-	"bytes"
 	"context"
 	"embed"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -14,105 +12,109 @@ import (
 	"strings"
 )
 
-// additions is the table of packages that lack files for wasip1: a folder for each, named by its import path, with the files
-// that it lacks.
+// additions has files for the few packages that no target suits, in directories named by their import paths. A file replaces the
+// package's own of the same name. Functions in assembly are expected among them.
 //
 //go:embed _modules
 var additions embed.FS
 
-// addToModules adds files to packages that lack them. Below the module cache the go command accepts no added file, so such a module
+func listAdditions(l *listed) []fs.DirEntry {
+	files, _ := additions.ReadDir(path.Join("_modules", l.path())) // most packages have none
+	return slices.DeleteFunc(files, fs.DirEntry.IsDir)
+}
+
+func hasAdditions(l *listed) bool { return len(listAdditions(l)) > 0 }
+
+// overlayPackages shows the go command the files of each package's port. Below the module cache it accepts no overlay, so such a module
 // is replaced by one that only the overlay knows, beside the program's go.mod or go.work. Its path is relative: the program has it
 // in its tables, and must not differ between machines.
-func (t *toolchain) addToModules(ctx context.Context, o *overlay, packages []*listed) error {
+func (p *preparation) overlayPackages(ctx context.Context, o *overlay) error {
 	edit := []string{"edit", "-print"}
-	known := map[string]bool{}
-	for _, l := range packages {
-		files, err := additionsFor(l)
-		if err != nil {
-			return err
+	redirected := map[string]string{} // directories, by module
+	for _, l := range p.packages {
+		port := p.ports[l.Dir]
+		if port == nil || !port.differs() && !hasAdditions(l) || !p.isDownloaded(l.Dir) || redirected[l.modulePath()] != "" {
+			continue
 		}
-		if len(files) == 0 {
+		root := path.Join(".seedbed", l.Module.Path)
+		dir := filepath.Join(filepath.Dir(p.manifest()), filepath.FromSlash(root))
+		redirected[l.Module.Path], edit = dir, append(edit, "-replace="+l.Module.Path+"=./"+root)
+		if l.Module.GoMod != "" {
+			o.linkFile(filepath.Join(dir, "go.mod"), l.Module.GoMod)
+		} else {
+			o.putFile(filepath.Join(dir, "go.mod"), fmt.Appendf(nil, "module %s\n", l.Module.Path))
+		}
+	}
+	done := map[string]bool{}
+	for _, l := range p.packages {
+		port := p.ports[l.Dir]
+		if port == nil || l.isTests() {
 			continue
 		}
 		to := l.Dir
-		if t.isDownloaded(l.Dir) {
-			root := path.Join(".seedbed", l.Module.Path)
-			folder := filepath.Join(filepath.Dir(t.manifest()), filepath.FromSlash(root))
-			if !known[l.Module.Path] {
-				known[l.Module.Path] = true
-				edit = append(edit, "-replace="+l.Module.Path+"=./"+root)
-				if err := o.redirectModule(l.Module, folder); err != nil {
-					return err
-				}
+		if root := redirected[l.modulePath()]; root != "" {
+			to = filepath.Join(root, strings.TrimPrefix(l.Dir, l.Module.Dir))
+			if err := o.redirectPackage(l, port, to, !done[l.Dir]); err != nil {
+				return err
 			}
-			to = filepath.Join(folder, strings.TrimPrefix(l.Dir, l.Module.Dir))
 		}
-		for name, text := range files {
-			if err := o.putFile(filepath.Join(to, name), text); err != nil {
+		if !done[l.Dir] {
+			done[l.Dir] = true
+			if err := o.applyPort(l, port, to); err != nil {
 				return err
 			}
 		}
 	}
-	if len(known) == 0 {
+	if len(redirected) == 0 {
 		return nil
 	}
 	command := "mod"
-	if t.gowork != "" {
+	if p.gowork != "" {
 		command = "work"
 	}
-	text, err := t.runGo(ctx, command, append(edit, t.manifest())...)
-	if err != nil {
-		return err
-	}
-	return o.putFile(t.manifest(), text)
+	text, err := p.runGo(ctx, command, append(edit, p.manifest())...)
+	o.putFile(p.manifest(), text)
+	return err
 }
 
-// additionsFor has the files that this release of a package lacks, by their names. If it has one of that name for wasip1, it lacks nothing,
-// unless ours says that it comes instead. Then ours is of no use where the release keeps its own to other systems.
-func additionsFor(l *listed) (map[string][]byte, error) {
-	folder := path.Join("_modules", l.path())
-	files, err := additions.ReadDir(folder)
-	if err != nil || l.Dir == "" {
-		return nil, nil // the table knows of nothing
+// redirectPackage has the go command find a package's files in another directory. Assembly is left out: the assembler runs in that
+// directory, which does not exist.
+func (o *overlay) redirectPackage(l *listed, port *port, to string, withSources bool) error {
+	files := l.EmbedFiles
+	if withSources {
+		files = slices.Concat(files, port.files, port.tests)
 	}
-	lacking := map[string][]byte{}
-	for _, f := range files {
-		if f.IsDir() {
-			continue
-		}
-		text, err := additions.ReadFile(path.Join(folder, f.Name()))
-		if err != nil {
-			return nil, err
-		}
-		compiled := slices.Contains(l.GoFiles, f.Name())
-		if bytes.HasPrefix(text, []byte(instead)) {
-			if !compiled && exists(filepath.Join(l.Dir, f.Name())) {
-				continue
-			}
-		} else if compiled {
-			continue
-		}
-		lacking[f.Name()] = text
+	for _, name := range files {
+		o.linkFile(filepath.Join(to, name), filepath.Join(l.Dir, name))
 	}
-	return lacking, nil
-}
-
-// redirectModule has the go command find the files of a module in another folder.
-func (o *overlay) redirectModule(m *module, folder string) error {
-	if err := o.putFile(filepath.Join(folder, "go.mod"), fmt.Appendf(nil, "module %s\n", m.Path)); err != nil { // for those that have none
-		return err
+	if port.rung == 0 {
+		return nil
 	}
-	return filepath.WalkDir(m.Dir, func(file string, d fs.DirEntry, err error) error {
-		// The go command runs the assembler in the folder, which is not there. Files of assembly that are meant for wasip1 are empty: they
-		// let functions lack a body whose name is linked, which the compiler allows without them.
-		if err == nil && d.Type().IsRegular() && !strings.HasSuffix(file, "_test.go") && !strings.HasSuffix(file, ".s") {
-			o.replace[filepath.Join(folder, strings.TrimPrefix(file, m.Dir))] = file
+	// The files that a fallback embeds were not listed.
+	return fs.WalkDir(os.DirFS(l.Dir), ".", func(name string, d fs.DirEntry, err error) error {
+		if ext := path.Ext(name); err == nil && d.Type().IsRegular() && ext != ".go" && ext != ".s" && d.Name() != "go.mod" {
+			o.linkFile(filepath.Join(to, name), filepath.Join(l.Dir, name))
 		}
 		return err
 	})
 }
 
-func exists(file string) bool {
-	_, err := os.Stat(file)
-	return !errors.Is(err, fs.ErrNotExist)
+func (o *overlay) applyPort(l *listed, port *port, to string) error {
+	for _, f := range listAdditions(l) {
+		text, err := additions.ReadFile(path.Join("_modules", l.path(), f.Name()))
+		if err != nil {
+			return err
+		}
+		o.putFile(filepath.Join(to, f.Name()), text)
+	}
+	return o.applySelection(port.selection, l.Dir, to, l.trimmedDir())
+}
+
+// trimmedDir is the name that -trimpath gives the package's directory.
+func (l *listed) trimmedDir() string {
+	dir := l.trimmedPath("")
+	if m := l.Module; m != nil && m.Version != "" {
+		return m.Path + "@" + m.Version + strings.TrimPrefix(dir, m.Path)
+	}
+	return dir
 }

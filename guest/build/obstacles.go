@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"go/build"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -13,7 +14,7 @@ import (
 type Obstacle struct {
 	Package string
 	Module  string   // with its version; "" if the program's own
-	Why     string   // such as "has no files for wasip1"
+	Why     string   // such as "needs cgo"
 	Chain   []string // who imports it, from the program on
 }
 
@@ -58,34 +59,53 @@ func Inspect(ctx context.Context, o Options) (Obstacles, error) {
 	return p.findHopeless(program.File)
 }
 
-// explainBuildError finds out why the go command could not build a program.
-func (p *preparation) explainBuildError(ctx context.Context, failed error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	packages, err := p.listDependencies(ctx, p.path, append(p.listFlags(), "-export"))
+// listFailures returns the packages that do not compile, and notes in each one's port why it first failed.
+func (p *preparation) listFailures(ctx context.Context, flags []string) (failed []*listed, err error) {
+	compiled, err := p.forWebAssembly().listDependencies(ctx, p.path, slices.Concat(flags, p.testFlags(), []string{"-export"}))
 	if err != nil {
-		return failed
+		return nil, ctx.Err() // the build's own error says more
 	}
-	var found Obstacles
-	for _, l := range packages {
-		if l.Error == nil {
+	for _, c := range compiled {
+		i := slices.IndexFunc(p.packages, func(l *listed) bool { return l.ImportPath == c.ImportPath })
+		if c.Error == nil || i < 0 {
 			continue
 		}
-		mistakes, compiled := strings.CutPrefix(l.Error.Err, "# "+l.ImportPath+"\n")
+		l, why := p.packages[i], ""
+		mistakes, isCompiler := strings.CutPrefix(c.Error.Err, "# "+l.ImportPath+"\n")
+		port := p.ports[l.Dir]
 		switch {
-		case compiled && l.Standard:
-			return &ReleaseError{Release: p.release, Missing: "the declarations that seedbed needs in package " + l.ImportPath + ": " + firstOf(mistakes)}
-		case compiled && strings.Contains(mistakes, "undefined: ") && len(onServer(l).CgoFiles) > 0: // what its tests use is in those
-			found = append(found, p.newObstacle(l, "needs cgo"))
-		case compiled:
-			found = append(found, p.newObstacle(l, "does not compile for wasip1: "+firstOf(mistakes)))
-		case strings.HasPrefix(l.Error.Err, "build constraints exclude all Go files"):
-			found = append(found, p.newObstacle(l, whyEmpty(l)))
+		case isCompiler && l.Standard:
+			return nil, &ReleaseError{Release: p.release, Missing: "the declarations that seedbed needs in package " + l.ImportPath + ": " + firstOf(mistakes)}
+		case port == nil:
+			continue
+		case isCompiler && port.assembly && strings.Contains(mistakes, "missing function body"):
+			why = "needs assembly"
+		case isCompiler && strings.Contains(mistakes, "undefined: ") && len(onServer(l).CgoFiles) > 0: // what its tests use is in those
+			why = "needs cgo"
+		case isCompiler:
+			why = "does not compile: " + firstOf(mistakes)
+		case len(l.GoFiles) == 0:
+			why = whyEmpty(l)
+		default:
+			continue
 		}
+		if port.failure == nil {
+			obstacle := p.newObstacle(l, why)
+			port.failure = &obstacle
+		}
+		failed = append(failed, l)
+	}
+	return failed, nil
+}
+
+// explainFailures returns the Obstacles of packages that have no target left, or nil if there are none.
+func (p *preparation) explainFailures(failed []*listed) error {
+	var found Obstacles
+	for _, l := range failed {
+		found = append(found, *p.ports[l.Dir].failure)
 	}
 	if len(found) == 0 {
-		return failed
+		return nil
 	}
 	return found
 }
@@ -107,7 +127,7 @@ func whyEmpty(l *listed) string {
 	if len(onServer(l).CgoFiles) > 0 {
 		return "needs cgo"
 	}
-	return "has no files for wasip1"
+	return "has no files for Linux"
 }
 
 // onServer is what a package consists of where such programs usually run.

@@ -21,11 +21,7 @@ func Packages(ctx context.Context, o Options, patterns []string) ([]Package, err
 		return nil, err
 	}
 	defer t.cache.release()
-	var flags []string
-	if o.Tags != "" {
-		flags = []string{"-tags=" + o.Tags}
-	}
-	matched, err := t.matchPackages(ctx, patterns, flags)
+	matched, err := t.matchPackages(ctx, patterns, tagFlags(o.Tags))
 	if err != nil {
 		return nil, err
 	}

@@ -67,11 +67,25 @@ func findToolchain(ctx context.Context, o Options) (_ *toolchain, err error) {
 	}
 	// With -mod=mod the go command would bring the program's go.mod up to date.
 	flags := strings.Join(slices.DeleteFunc(strings.Fields(env.GOFLAGS), func(f string) bool { return f == "-mod=mod" }), " ")
-	t.env = append(t.env, "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOFLAGS="+flags)
+	t.env = append(t.env, "GOOS=linux", "GOARCH=amd64", "GOAMD64=v1", "CGO_ENABLED=0", "GOFLAGS="+flags)
 	if t.gowork != "" {
 		return t, t.copyWorkspace(ctx)
 	}
 	return t, nil
+}
+
+// forWebAssembly returns the go command that compiles. Packages are listed as for Linux.
+func (t *toolchain) forWebAssembly() *toolchain {
+	compiler := *t
+	compiler.env = append(slices.Clip(t.env), "GOOS=wasip1", "GOARCH=wasm")
+	return &compiler
+}
+
+// readImplicitTags returns the build tags that the release satisfies by itself: its versions, and its experiments.
+func (t *toolchain) readImplicitTags(ctx context.Context) (release, tool []string, err error) {
+	out, err := t.runGo(ctx, "list", "-f", `{{join context.ReleaseTags " "}};{{join context.ToolTags " "}}`, "unsafe")
+	versions, experiments, _ := strings.Cut(string(out), ";")
+	return strings.Fields(versions), strings.Fields(experiments), err
 }
 
 // isDownloaded tells whether a folder is below the module cache. The go command refuses to replace a file there.
@@ -164,10 +178,15 @@ type listed struct {
 	Imports    []string
 	GoFiles    []string
 
+	IgnoredGoFiles, EmbedFiles []string
+
 	TestGoFiles, XTestGoFiles []string // in the package, and beside it
 }
 
-type module struct{ Path, Version, Dir string }
+type module struct{ Path, Version, Dir, GoMod string }
+
+// isOwn reports whether a package is in the user's module or workspace.
+func (l *listed) isOwn() bool { return l.Module == nil || l.Module.Version == "" }
 
 func (l *listed) modulePath() string {
 	if l.Module == nil {
@@ -192,7 +211,7 @@ func (t *toolchain) listDependencies(ctx context.Context, pkg string, flags []st
 
 // matchPackages returns the packages that patterns match.
 func (t *toolchain) matchPackages(ctx context.Context, patterns, flags []string) ([]*listed, error) {
-	fields := "ImportPath,Name,Dir,Standard,DepOnly,ForTest,Module,Error,Imports,GoFiles,TestGoFiles,XTestGoFiles"
+	fields := "ImportPath,Name,Dir,Standard,DepOnly,ForTest,Module,Error,Imports,GoFiles,IgnoredGoFiles,EmbedFiles,TestGoFiles,XTestGoFiles"
 	out, err := t.runGo(ctx, "list", slices.Concat(flags, []string{"-e", "-json=" + fields, "--"}, patterns)...)
 	if err != nil {
 		return nil, err

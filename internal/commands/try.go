@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +23,8 @@ import (
 )
 
 const tryHelp = `Compile a main package, run it on one node without faults for 30 virtual seconds, and stop it with SIGTERM. The report
-lists the features that cannot run on a node, and the imports responsible. Arguments after -- go to the program.
+lists the features that cannot run on a node, the packages that are built otherwise than in production, and the system
+calls that failed as unsupported. Arguments after -- go to the program.
 
 Exit codes: 0 the program runs; 1 it exited with an error; 2 it cannot be compiled for nodes.`
 
@@ -34,7 +37,7 @@ const (
 
 func runTry(args []string, stdout, stderr io.Writer) (code int, err error) {
 	o := build.Options{Stderr: stderr}
-	var t trial
+	t := trial{missing: map[string]int{}}
 	c := &cobra.Command{
 		Use: "try PACKAGE [--tags TAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]", Long: tryHelp,
 		Example: cmdline.Examples("try ./cmd/server", "", "try ./cmd/server -- -id n1 -listen :8080", ""),
@@ -68,6 +71,9 @@ func (t *trial) tryPackage(o build.Options, stdout io.Writer) (code int, err err
 	for _, obstacle := range obstacles {
 		fmt.Fprintf(stdout, "cannot run: %s\n", obstacle)
 	}
+	for _, deviation := range built.Deviations {
+		fmt.Fprintf(stdout, "differs from production: %s\n", deviation)
+	}
 	t.name = filepath.Base(built.Package)
 	t.runProgram(program)
 	t.writeReport(stdout)
@@ -91,7 +97,8 @@ type trial struct {
 
 	lines   []string
 	printed int
-	state   guest.State // before it was stopped
+	missing map[string]int // how often each unsupported system call was made
+	state   guest.State    // before it was stopped
 	disk    disksim.Stats
 	cpu     time.Duration
 	code    int
@@ -115,6 +122,7 @@ func (t *trial) runProgram(program *guest.Program) {
 	})
 	w.Add(program.Nodes(guest.Options{
 		Name: "n1", Args: append([]string{t.name}, t.args...), Env: t.env, Hosts: map[string]sim.NodeID{"n1": node}, Again: -1,
+		Unsupported: func(call string) { t.missing[call]++ },
 		Line: func(_ sim.Env, line string) {
 			if t.printed++; len(t.lines) == shown {
 				t.lines = t.lines[1:]
@@ -150,6 +158,9 @@ func (t *trial) writeReport(w io.Writer) {
 	}
 	if t.disk.Syncs > 0 {
 		fmt.Fprintf(w, "  it synced its files %d times\n", t.disk.Syncs)
+	}
+	for _, call := range slices.Sorted(maps.Keys(t.missing)) {
+		fmt.Fprintf(w, "  the system call %s is not supported, and failed (%d×)\n", call, t.missing[call])
 	}
 	switch {
 	case t.stopped > 0:

@@ -6,116 +6,78 @@ import (
 	"internal/poll"
 	"sync"
 	"syscall"
-	_ "unsafe" // for linkname
+	"unsafe"
 )
 
-//go:wasmimport seedbed signal_open
-//go:noescape
-func nodeSignals(fd *int32) uint32
+// No handler can interrupt WebAssembly, so signals are read from a signalfd.
 
-//go:wasmimport seedbed signal_watch
-func nodeWatch(sig, on uint32) uint32
-
-//go:linkname atWake runtime.seedbedAtWake
-func atWake(renew func())
-
-//go:linkname raise syscall.raise
-var raise func(syscall.Signal) bool
-
+// Actions of rt_sigaction.
 const (
 	byDefault = 0
-	handled   = 1
-	ignored   = 2
+	ignored   = 1
+	handled   = 2
 )
 
 var (
-	treatment [numSig]uint8
-
-	// A program may ask for signals while its packages are initialised. The node that it will run on is not there yet.
-	awake   = make(chan struct{})
-	isAwake bool
-
-	signals    poll.FD
+	actions    [numSig]uintptr
+	signals    *poll.FD
 	delivering sync.Mutex
 )
 
-func init() {
-	raise = func(sig syscall.Signal) bool {
-		how := treatment[sig%numSig]
-		if how == handled {
-			go process(sig)
-		}
-		return how != byDefault
-	}
-	atWake(func() {
-		isAwake = true
-		close(awake)
-		for sig, how := range treatment {
-			if how != byDefault {
-				treat(sig, how)
-			}
-		}
-	})
-}
-
-func treat(sig int, how uint8) {
-	treatment[sig] = how
-	if isAwake {
-		nodeWatch(uint32(sig), uint32(how))
-	}
+func setAction(sig int, action uintptr) {
+	actions[sig] = action
+	sigaction := [4]uintptr{action}
+	syscall.RawSyscall6(syscall.SYS_RT_SIGACTION, uintptr(sig), uintptr(unsafe.Pointer(&sigaction)), 0, 8, 0, 0)
 }
 
 //seedbed:instead os/signal/signal_unix.go
-func enableSignal(sig int) { treat(sig, handled) }
+func enableSignal(sig int) { setAction(sig, handled) }
 
 //seedbed:instead os/signal/signal_unix.go
-func disableSignal(sig int) { treat(sig, byDefault) }
+func disableSignal(sig int) { setAction(sig, byDefault) }
 
 //seedbed:instead os/signal/signal_unix.go
-func ignoreSignal(sig int) { treat(sig, ignored) }
+func ignoreSignal(sig int) { setAction(sig, ignored) }
 
 //seedbed:instead os/signal/signal_unix.go
-func signalIgnored(sig int) bool { return treatment[sig] == ignored }
+func signalIgnored(sig int) bool { return actions[sig] == ignored }
 
-// loop waits for the node's signals as for a connection's bytes, so a program that has nothing else to do is idle.
+// loop waits for signals as for a socket, so a program that has nothing else to do is idle.
 //
 //seedbed:instead os/signal/signal_unix.go
 func loop() {
-	<-awake
-	var fd int32
-	if errno := nodeSignals(&fd); errno != 0 {
-		panic("os/signal: " + syscall.Errno(errno).Error())
+	mask := ^uint64(0)
+	fd, _, errno := syscall.RawSyscall6(syscall.SYS_SIGNALFD4, ^uintptr(0), uintptr(unsafe.Pointer(&mask)), 8, syscall.O_NONBLOCK, 0, 0)
+	if errno != 0 {
+		panic("os/signal: " + errno.Error())
 	}
-	signals = poll.FD{Sysfd: int(fd), IsStream: true}
-	if err := signals.Init("signals", true); err != nil {
-		panic("os/signal: " + err.Error())
+	opened := &poll.FD{Sysfd: int(fd), IsStream: true}
+	err := opened.Init("signals", true)
+	for signals = opened; err == nil; {
+		err = signals.RawRead(func(uintptr) bool { return deliver() })
 	}
-	for {
-		if err := signals.RawRead(func(uintptr) bool { return deliver() }); err != nil {
-			panic("os/signal: " + err.Error())
-		}
-	}
+	panic("os/signal: " + err.Error())
 }
 
-// deliver hands on all signals that have arrived, and tells whether there was any.
-func deliver() (any bool) {
+// deliver passes on all pending signals, and reports whether there were any.
+func deliver() (delivered bool) {
 	delivering.Lock()
 	defer delivering.Unlock()
 	for {
-		var number [1]byte
-		if n, _ := syscall.Read(signals.Sysfd, number[:]); n != 1 {
-			return any
+		var info [128]byte
+		if n, _ := syscall.Read(signals.Sysfd, info[:]); n != len(info) {
+			return delivered
 		}
-		process(syscall.Signal(number[0]))
-		any = true
+		process(syscall.Signal(info[0]))
+		delivered = true
 	}
 }
 
-// signalWaitUntilIdle lets Stop return only when what came before it has been handed on.
+// signalWaitUntilIdle lets Stop return only after earlier signals have been passed on.
 //
 //seedbed:instead os/signal/signal.go
 func signalWaitUntilIdle() {
-	if signals.Sysfd != 0 {
+	if signals != nil {
 		deliver()
 	}
 }
