@@ -26,6 +26,7 @@ type Options struct {
 	Package string    // such as "./cmd/server", or an import path; "" is the package in Dir
 	Output  string    // the file to write; "" is one in the cache, to be read right away
 	Tags    string    // build tags, with commas between them
+	Ldflags string    // flags for the linker, of which only -X has an effect
 	Tests   bool      // build the program that runs the package's tests, as "go test -c" does
 	Stderr  io.Writer // gets what the go command reports while it works, such as downloads; nil: nobody
 }
@@ -55,7 +56,7 @@ func Build(ctx context.Context, o Options) (*Program, error) {
 
 func (p *preparation) build(ctx context.Context, file string) (_ *Program, err error) {
 	if file == "" {
-		key := fmt.Appendf(nil, "%q", []string{p.goroot, p.manifest(), p.main.ImportPath, p.main.Dir, p.tags})
+		key := fmt.Appendf(nil, "%q", []string{p.goroot, p.manifest(), p.main.ImportPath, p.main.Dir, p.tags, fmt.Sprint(p.ldflags, p.goflags.passed)})
 		compile := func(file string) error { return p.compile(ctx, file) }
 		file, err = p.cache.updateProgram(filepath.Base(p.main.ImportPath)+".wasm", key, compile)
 	} else if file, err = filepath.Abs(file); err == nil {
@@ -88,9 +89,8 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 		if err != nil {
 			return err
 		}
-		// Stacks need the names of functions, so only the tables for debuggers are left out.
-		output := []string{"-o", file, "-ldflags=-w -checklinkname=0", p.path}
-		_, failure := p.forWebAssembly().runGo(ctx, command, slices.Concat(flags, mode, output)...)
+		output := []string{"-o", file, p.path}
+		_, failure := p.forWebAssembly().runGo(ctx, command, slices.Concat(flags, p.ldflags, mode, output)...)
 		if failure == nil || ctx.Err() != nil {
 			return failure
 		}
@@ -130,6 +130,7 @@ type preparation struct {
 	start                 time.Time
 	tags                  string
 	releaseTags, toolTags []string
+	ldflags               []string
 	tests                 bool
 
 	packages   []*listed
@@ -149,7 +150,10 @@ func prepareBuild(ctx context.Context, options Options) (_ *preparation, err err
 		return nil, err
 	}
 	defer t.cache.releaseOnError(&err)
-	p := &preparation{toolchain: t, start: start, tags: options.Tags, tests: options.Tests, ports: map[string]*port{}}
+	p := &preparation{toolchain: t, start: start, tags: t.goflags.chooseTags(options.Tags), tests: options.Tests, ports: map[string]*port{}}
+	if p.ldflags, err = t.goflags.linkerFlags(options.Ldflags); err != nil {
+		return nil, err
+	}
 	pkg := cmp.Or(options.Package, ".")
 	list := func() (err error) {
 		p.packages, err = t.listDependencies(ctx, pkg, append(p.tagFlags(), p.testFlags()...))

@@ -72,8 +72,8 @@ func (p *preparation) overlayPackages(ctx context.Context, o *overlay) error {
 	if p.gowork != "" {
 		command = "work"
 	}
-	text, err := p.runGo(ctx, command, append(edit, p.manifest())...)
-	o.putFile(p.manifest(), text)
+	text, err := p.runGo(ctx, command, append(edit, p.effectiveManifest())...)
+	o.putFile(p.effectiveManifest(), text)
 	return err
 }
 

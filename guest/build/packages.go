@@ -21,7 +21,7 @@ func Packages(ctx context.Context, o Options, patterns []string) ([]Package, err
 		return nil, err
 	}
 	defer t.cache.release()
-	matched, err := t.matchPackages(ctx, patterns, tagFlags(o.Tags))
+	matched, err := t.matchPackages(ctx, patterns, tagFlags(t.goflags.chooseTags(o.Tags)))
 	if err != nil {
 		return nil, err
 	}

@@ -28,6 +28,7 @@ type toolchain struct {
 	modcache string
 	gomod    string
 	gowork   string // "" without a workspace
+	goflags  goFlags
 
 	cache *pinnedCache // must be released
 	env   []string     // what the go command gets beside the user's variables
@@ -65,9 +66,10 @@ func findToolchain(ctx context.Context, o Options) (_ *toolchain, err error) {
 			return nil, err
 		}
 	}
-	// With -mod=mod the go command would bring the program's go.mod up to date.
-	flags := strings.Join(slices.DeleteFunc(strings.Fields(env.GOFLAGS), func(f string) bool { return f == "-mod=mod" }), " ")
-	t.env = append(t.env, "GOOS=linux", "GOARCH=amd64", "GOAMD64=v1", "CGO_ENABLED=0", "GOFLAGS="+flags)
+	if t.goflags, err = parseGoFlags(env.GOFLAGS); err != nil {
+		return nil, err
+	}
+	t.env = append(t.env, "GOOS=linux", "GOARCH=amd64", "GOAMD64=v1", "CGO_ENABLED=0", t.goflags.variable())
 	if t.gowork != "" {
 		return t, t.copyWorkspace(ctx)
 	}

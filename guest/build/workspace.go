@@ -1,6 +1,7 @@
 package build
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,9 +13,21 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/cache"
 )
 
+// usesWorkspaceVendor reports whether the go command takes all dependencies from the result of "go work vendor".
+func (t *toolchain) usesWorkspaceVendor() bool {
+	if t.goflags.mod != "" {
+		return t.goflags.mod == "vendor"
+	}
+	list, _ := os.ReadFile(filepath.Join(filepath.Dir(t.gowork), "vendor", "modules.txt")) // most workspaces have none
+	return bytes.HasPrefix(list, []byte("## workspace"))                                   // otherwise it belongs to a module in that directory
+}
+
 // copyWorkspace has the go command use a copy of go.work that means the same. It writes a go.work.sum beside the file that it uses,
 // and nothing may change in the program's own folders.
 func (t *toolchain) copyWorkspace(ctx context.Context) error {
+	if t.usesWorkspaceVendor() {
+		return nil // the directory must lie beside go.work, and the go command then needs no sums
+	}
 	out, err := t.runGo(ctx, "work", "edit", "-json", t.gowork)
 	if err != nil {
 		return err

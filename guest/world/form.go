@@ -27,6 +27,7 @@ func worldForm() *form {
 	return &form{Example: "{program: ./cmd/server, nodes: 3}", Fields: []field{
 		required("program", "A main package, relative to this file, or a file made by seedbed build.", textForm("./cmd/server")),
 		optional("tags", "Build tags, for the program and the workload.", orList(textForm("enable_antithesis_sdk"))),
+		optional("ldflags", "Linker flags, for the program and the workload. Only -X has an effect.", textForm("-X main.version=1.2")),
 		required("nodes", "The number of nodes, or their names with per-node settings.", nodesForm()),
 		optional("args", "Arguments of each node. {name} and {address} are the node's own.", wordsForm()),
 		optional("env", "Environment variables of each node.", envForm()),

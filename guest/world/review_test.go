@@ -185,3 +185,8 @@ func TestDifferentErrorsAreDifferentFindings(t *testing.T) {
 		assert.Equal(t, []string{want}, signatures(sweepHabits(t, "nodes: 1\nrecovery: 5s\n"+spec, 2)), spec)
 	}
 }
+
+func TestLinkerFlagsReachTheProgram(t *testing.T) {
+	tally := sweepHabits(t, "nodes: 1\nargs: print-version\nldflags: -s -X main.version=beta\noutput: [{match: ^version, never: quiet}]", 1)
+	assert.Equal(t, []string{`always "quiet": version beta`}, signatures(tally))
+}

@@ -118,7 +118,7 @@ func (w *World) openProgram(ctx context.Context, field, program string, inputs d
 		return nil, err
 	}
 	if !strings.HasSuffix(program, ".wasm") {
-		built, err := build.Build(ctx, build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Stderr: progress})
+		built, err := build.Build(ctx, build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Ldflags: w.Ldflags, Stderr: progress})
 		if err != nil {
 			return nil, err
 		}

@@ -19,6 +19,8 @@ type World struct {
 	Program string `yaml:"program"`
 	// Tags are those that programs are built with, such as enable_antithesis_sdk.
 	Tags Tags `yaml:"tags"`
+	// Ldflags are the linker's flags for them, of which only -X has an effect.
+	Ldflags string `yaml:"ldflags"`
 	// Args, Env and Files are what each node's program sees, where {name} and {address} are the node's own. Files are by their names
 	// on the node, with the file of this machine that has their content.
 	Args  Words             `yaml:"args"`

@@ -19,8 +19,9 @@ automatically; use build to keep the binary or to run it elsewhere. A spec can n
 
 // Descriptions of flags that several commands have.
 const (
-	tagsUsage = "comma-separated build `TAGS`"
-	envUsage  = "set an environment variable, as `NAME=VALUE`; may be repeated"
+	tagsUsage    = "comma-separated build `TAGS`"
+	ldflagsUsage = "linker `FLAGS`, of which only -X importpath.name=value has an effect"
+	envUsage     = "set an environment variable, as `NAME=VALUE`; may be repeated"
 )
 
 // splitPackage returns the one package that a command names, and the arguments that follow "--".
@@ -40,11 +41,12 @@ func splitPackage(c *cobra.Command, args []string) (pkg string, rest []string, e
 func runBuild(args []string, stdout, stderr io.Writer) (code int, err error) {
 	o := build.Options{Stderr: stderr}
 	c := &cobra.Command{
-		Use: "build PACKAGE [--output FILE] [--tags TAGS]", Long: buildHelp,
+		Use: "build PACKAGE [--output FILE] [--tags TAGS] [--ldflags FLAGS]", Long: buildHelp,
 		Example: cmdline.Examples("build ./cmd/server", "into the cache", "build ./cmd/server --output s.wasm", "into a file"),
 	}
 	c.Flags().StringVarP(&o.Output, "output", "o", "", "write the program to this `FILE`")
 	c.Flags().StringVar(&o.Tags, "tags", "", tagsUsage)
+	c.Flags().StringVar(&o.Ldflags, "ldflags", "", ldflagsUsage)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if o.Package, _, err = splitPackage(c, args); err != nil {
 			return err

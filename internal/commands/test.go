@@ -93,6 +93,7 @@ func (t *testCommand) defineFlags(f *pflag.FlagSet) {
 	f.StringVar(&t.junitFile, "junit", "", "also write the results to this `FILE` as JUnit XML")
 	f.DurationVar(&t.suite.Timeout, "timeout", 10*time.Minute, "panic with all stacks after this much virtual `TIME`; 0 means a year")
 	f.StringVar(&t.build.Tags, "tags", "", tagsUsage)
+	f.StringVar(&t.build.Ldflags, "ldflags", "", ldflagsUsage)
 	f.StringArrayVar(&t.suite.Env, "env", nil, envUsage)
 	f.String("run", "", "run only the tests that match this `REGEXP`, as go test does")
 	f.String("skip", "", "skip the tests that match this `REGEXP`")

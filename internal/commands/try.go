@@ -39,10 +39,11 @@ func runTry(args []string, stdout, stderr io.Writer) (code int, err error) {
 	o := build.Options{Stderr: stderr}
 	t := trial{missing: map[string]int{}}
 	c := &cobra.Command{
-		Use: "try PACKAGE [--tags TAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]", Long: tryHelp,
+		Use: "try PACKAGE [--tags TAGS] [--ldflags FLAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]", Long: tryHelp,
 		Example: cmdline.Examples("try ./cmd/server", "", "try ./cmd/server -- -id n1 -listen :8080", ""),
 	}
 	c.Flags().StringVar(&o.Tags, "tags", "", tagsUsage)
+	c.Flags().StringVar(&o.Ldflags, "ldflags", "", ldflagsUsage)
 	c.Flags().StringArrayVar(&t.env, "env", nil, envUsage)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if o.Package, t.args, err = splitPackage(c, args); err == nil {

@@ -126,7 +126,8 @@ func compile(ctx context.Context, file, dir string) (string, error) {
 			continue
 		}
 		output := filepath.Join(dir, fmt.Sprintf("%s%d.wasm", strings.ReplaceAll(file, string(filepath.Separator), "-"), len(files)))
-		if _, err := build.Build(ctx, build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Output: output, Stderr: os.Stderr}); err != nil {
+		o := build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Ldflags: w.Ldflags, Output: output, Stderr: os.Stderr}
+		if _, err := build.Build(ctx, o); err != nil {
 			return "", err
 		}
 		files = append(files, output)

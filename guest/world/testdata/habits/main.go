@@ -12,6 +12,8 @@ import (
 	"time"
 )
 
+var version = "unset"
+
 func init() {
 	fmt.Println("initialising")
 	if len(os.Args) > 1 && os.Args[1] == "panic-in-init" {
@@ -22,6 +24,8 @@ func init() {
 func main() {
 	for _, arg := range os.Args[1:] {
 		switch habit, value, _ := strings.Cut(arg, "="); habit {
+		case "print-version":
+			fmt.Println("version", version)
 		case "print":
 			fmt.Println(value)
 		case "print-without-newline":
