@@ -3,19 +3,22 @@ package tcp
 import (
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/inet"
+	"github.com/seedbed-sim/seedbed/guest/internal/tcp"
 )
 
-// backlog is how many connections wait for Accept. Diallers beyond it try again, as if their packets were lost.
+// backlog is how many connections of one family wait for Accept. Diallers beyond it try again, as if their packets were lost.
 const backlog = 128
 
 // Listener takes connections at a port.
 type Listener struct {
-	stack     *Stack
-	port      uint16
-	families  []Family // of addresses that it has
-	pending   []*Conn
-	answering int // connections whose dialler has not answered yet
+	stack    *Stack
+	port     uint16
+	families []Family // of addresses that it has
+	bindings []*inet.Binding
+	arrivals []*tcp.Listener // for each pending connection in order, the inner listener that holds it
+	inner    []*tcp.Listener // one for each family
+	closed   bool
 }
 
 // Listen takes connections at a port, or at a free one if port is 0. It fails with EADDRINUSE if somebody listens there.
@@ -23,25 +26,29 @@ func (s *Stack) Listen(port uint16) (*Listener, error) { return s.ListenBy(port,
 
 // ListenBy is Listen for connections that are made by an address of these kinds.
 func (s *Stack) ListenBy(port uint16, families ...Family) (*Listener, error) {
-	if port == 0 {
-		free, ok := s.freePort()
-		if !ok {
-			return nil, wasi.EADDRINUSE
-		}
-		port = free
-	}
-	if s.isTaken(port, families...) {
-		return nil, wasi.EADDRINUSE
-	}
 	l := &Listener{stack: s, port: port, families: families}
-	for _, f := range families {
-		s.listeners[door{port, f}] = l
+	for _, f := range slices.Compact(slices.Sorted(slices.Values(families))) {
+		if err := l.addFamily(f); err != nil {
+			l.Close()
+			return nil, err
+		}
 	}
 	return l, nil
 }
 
-func (s *Stack) isTaken(port uint16, families ...Family) bool {
-	return slices.ContainsFunc(families, func(f Family) bool { return s.listeners[door{port, f}] != nil })
+func (l *Listener) addFamily(f Family) error {
+	b := &inet.Binding{Addr: inet.Addr{IP: f.nodeIP(l.stack.id), Port: l.port}, ReuseAddr: true}
+	if err := l.stack.inner.Bind(b); err != nil {
+		return err
+	}
+	l.port, l.bindings = b.Port, append(l.bindings, b)
+	inner, err := l.stack.inner.Listen(b, backlog, connOptions)
+	if err != nil {
+		return err
+	}
+	inner.Notify = func() { l.arrivals = append(l.arrivals, inner) }
+	l.inner = append(l.inner, inner)
+	return nil
 }
 
 // Port is where it listens.
@@ -51,32 +58,28 @@ func (l *Listener) Port() uint16 { return l.port }
 func (l *Listener) Families() []Family { return l.families }
 
 // Pending is the number of connections that wait for Accept.
-func (l *Listener) Pending() int { return len(l.pending) }
+func (l *Listener) Pending() int { return len(l.arrivals) }
 
 // Accept returns the connection that has waited longest, or nil.
 func (l *Listener) Accept() *Conn {
-	if len(l.pending) == 0 {
+	if len(l.arrivals) == 0 {
 		return nil
 	}
-	c := l.pending[0]
-	l.pending = l.pending[1:]
-	return c
+	inner := l.arrivals[0]
+	l.arrivals = l.arrivals[1:]
+	return l.stack.wrap(inner.Accept())
 }
 
 // Close frees the port, and resets the connections that wait for Accept.
 func (l *Listener) Close() {
-	if l.IsClosed() {
-		return
+	for _, inner := range l.inner {
+		inner.Close()
 	}
-	for _, f := range l.families {
-		delete(l.stack.listeners, door{l.port, f})
+	for _, b := range l.bindings {
+		l.stack.inner.Unbind(b)
 	}
-	for _, c := range l.pending {
-		c.reset()
-	}
-	l.pending = nil
+	l.arrivals, l.closed = nil, true
 }
 
 // IsClosed reports whether Close was called.
-func (l *Listener) IsClosed() bool { return l.stack.listeners[door{l.port, l.families[0]}] != l }
-func (l *Listener) isFull() bool   { return len(l.pending)+l.answering >= backlog }
+func (l *Listener) IsClosed() bool { return l.closed }

@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,9 +23,26 @@ type wire struct {
 
 const lost = time.Duration(-1)
 
+// packet is what a trace shows of a packet.
+type packet struct {
+	size int // of its data
+	has  int
+	full bool // its sender takes no more
+}
+
+func parsePacket(msg sim.Message) *packet {
+	const header = 40
+	text := fmt.Sprint(msg)
+	m := &packet{size: msg.(interface{ Size() int }).Size() - header, full: strings.HasSuffix(text, "takes no more")}
+	if _, rest, found := strings.Cut(text, "has "); found {
+		_, _ = fmt.Sscanf(rest, "%d", &m.has)
+	}
+	return m
+}
+
 func (n *wire) Send(p *sim.Packet) {
-	m := p.Msg.(*packet)
-	n.sent = append(n.sent, fmt.Sprintf("%v %v: %v", time.Duration(p.Now).Round(ms), p.From, m))
+	m := parsePacket(p.Msg)
+	n.sent = append(n.sent, fmt.Sprintf("%v %v: %v", time.Duration(p.Now).Round(ms), p.From, p.Msg))
 	d := ms
 	if n.delay != nil {
 		d = n.delay(p, m)

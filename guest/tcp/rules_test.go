@@ -29,7 +29,7 @@ func TestConnectionsAreRefusedWhereNobodyListens(t *testing.T) {
 func TestLostPacketsAreSentAgainAfter200msAndThenTwiceAsLong(t *testing.T) {
 	var at []time.Duration
 	net := &wire{delay: func(p *sim.Packet, m *packet) time.Duration {
-		if len(m.data) == 0 {
+		if m.size == 0 {
 			return ms
 		}
 		if at = append(at, time.Duration(p.Now)); len(at) < 8 || len(at) == 9 {
@@ -288,7 +288,7 @@ func TestAProgramThatDoesNotReadHoldsUpItsPeer(t *testing.T) {
 	const all = 2 << 20
 	news := 0
 	net := &wire{delay: func(p *sim.Packet, m *packet) time.Duration {
-		if p.From == 1 && p.Now > clock.Time(2*time.Minute) && m.room > 0 && news == 0 {
+		if p.From == 1 && p.Now > clock.Time(2*time.Minute) && !m.full && news == 0 {
 			news++ // the window opens again, and the peer does not hear of it
 			return lost
 		}
@@ -366,7 +366,7 @@ func TestAcknowledgementsTravelWithData(t *testing.T) {
 func TestLossesAmongManyPacketsAreMendedAtOnce(t *testing.T) {
 	n := 0
 	net := &wire{delay: func(_ *sim.Packet, m *packet) time.Duration {
-		if len(m.data) > 0 {
+		if m.size > 0 {
 			if n++; n == 3 || n == 9 {
 				return lost
 			}

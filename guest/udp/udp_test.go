@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/guest/internal/inet"
+	"github.com/seedbed-sim/seedbed/guest/internal/udp"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -141,7 +143,7 @@ func TestASocketThatNobodyReadsLosesWhatArrives(t *testing.T) {
 		for range 1000 {
 			require.NoError(t, s.Send(Addr{Host: 1, Port: 53}, nil))
 		}
-		assert.Len(t, all(s), buffer/overhead)
+		assert.Len(t, all(s), udp.DefaultBuffer/udp.Overhead)
 	})
 }
 
@@ -202,11 +204,11 @@ func TestPorts(t *testing.T) {
 		assert.Equal(t, wasi.EADDRINUSE, err, "a second Close frees nothing")
 
 		var ports []uint16
-		for range lastFree - firstFree + 1 {
+		for range inet.LastEphemeral - inet.FirstEphemeral + 1 {
 			ports = append(ports, p.open(0).Local().Port)
 		}
 		slices.Sort(ports)
-		assert.Len(t, slices.Compact(ports), lastFree-firstFree+1)
+		assert.Len(t, slices.Compact(ports), inet.LastEphemeral-inet.FirstEphemeral+1)
 		_, err = p.Open(Addr{}, true)
 		assert.Equal(t, wasi.EADDRINUSE, err)
 	})

@@ -61,13 +61,16 @@ var rules = []rule{
 
 	{pkg: "assert"}, // is compiled into users' programs
 	{pkg: "guest/wasi", linted: true},
-	{pkg: "guest/tcp", ours: "guest/wasi sim", linted: true},
-	{pkg: "guest/udp", ours: "guest/wasi sim", linted: true},
 	{pkg: "guest/internal/vfs", ours: "guest/internal/linux internal/volume sim", linted: true},
 	{pkg: "guest/files", ours: "guest/internal/linux guest/internal/vfs guest/wasi internal/volume sim clock", linted: true},
+	{pkg: "guest/internal/inet", ours: "guest/wasi sim", linted: true},
+	{pkg: "guest/internal/tcp", ours: "guest/internal/inet guest/wasi sim", linted: true},
+	{pkg: "guest/internal/udp", ours: "guest/internal/inet guest/wasi sim", linted: true},
+	{pkg: "guest/tcp", ours: "guest/internal/inet guest/internal/tcp guest/wasi sim", linted: true},
+	{pkg: "guest/udp", ours: "guest/internal/inet guest/internal/udp guest/wasi sim", linted: true},
 	{pkg: "guest/internal/linux", linted: true},
-	{pkg: "guest/internal/kernel", ours: "guest/internal/linux guest/files guest/tcp guest/udp guest/wasi sim clock"}, // never WebAssembly
-	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                                      // which only its tests import
+	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"},                                                                                           // never WebAssembly
+	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                                                                                                            // which only its tests import
 	{pkg: "guest", ours: "clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},

@@ -3,12 +3,15 @@ package tcp
 import (
 	"fmt"
 	"time"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 )
 
 // packet is what nodes send each other.
 type packet struct {
 	kind    kind
 	dialler bool   // its sender has dialled
+	urgent  bool   // its sender cannot go on before the acknowledgement
 	port    uint16 // the listener's
 	from    uint16 // the dialler's port
 	room    uint32 // how many bytes more its sender takes, from has on
@@ -19,47 +22,23 @@ type packet struct {
 	data    []byte
 	sent    time.Duration // by its sender's clock
 	echo    time.Duration // when the packet left that this one answers
+	route   *route        // of opens
 }
+
+// route is the pair of IP addresses of a new connection.
+type route struct{ from, to inet.IP }
 
 // kind is what a packet does.
 type kind uint8
 
 const (
-	carries   kind = iota // data, or only an acknowledgement: all but opens and resets have one
-	ends                  // the stream, behind the data that it may carry
-	opens                 // a connection
-	answers               // a packet that opens
-	probes                // whether the peer is there, and what it has
-	resets                // the connection
-	opensSix              // opens, to an address of IPv6
-	opensUnix             // opens, to a Unix socket
+	carries kind = iota // data, or only an acknowledgement: all but opens and resets have one
+	ends                // the stream, behind the data that it may carry
+	opens               // a connection
+	answers             // a packet that opens
+	probes              // whether the peer is there, and what it has
+	resets              // the connection
 )
-
-// Family is the kind of address by which a connection is made.
-type Family uint8
-
-// All kinds of addresses.
-const (
-	Four Family = iota // IPv4
-	Six                // IPv6
-	Unix               // a path of the same machine
-)
-
-// greeting is the packet that opens a connection by an address of this kind.
-func (f Family) greeting() kind { return [...]kind{opens, opensSix, opensUnix}[f] }
-
-// opening is the kind of address by which a packet opens a connection; false if it opens none.
-func (k kind) opening() (Family, bool) {
-	switch k {
-	case opens:
-		return Four, true
-	case opensSix:
-		return Six, true
-	case opensUnix:
-		return Unix, true
-	}
-	return 0, false
-}
 
 // Size is the length in bytes that a packet would have on a wire.
 func (m *packet) Size() int { return 40 + len(m.data) }
@@ -67,12 +46,10 @@ func (m *packet) Size() int { return 40 + len(m.data) }
 func (m *packet) String() string {
 	what := ""
 	switch {
-	case m.kind == opens:
+	case m.kind == opens && m.route.to.Is4():
 		return fmt.Sprintf("tcp %d open", m.port)
-	case m.kind == opensSix:
+	case m.kind == opens:
 		return fmt.Sprintf("tcp %d open over IPv6", m.port)
-	case m.kind == opensUnix:
-		return fmt.Sprintf("unix %d open", m.port)
 	case m.kind == resets:
 		return fmt.Sprintf("tcp %d reset", m.port)
 	case m.kind == answers:

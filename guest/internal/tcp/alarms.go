@@ -25,8 +25,6 @@ func (a *alarms) set(c *Conn, at time.Duration) {
 	}
 }
 
-func (c *Conn) setAlarm() { c.stack.alarms.set(c, min(c.ackAt, c.askAt)) }
-
 // Len is part of heap.Interface.
 func (a alarms) Len() int { return len(a) }
 

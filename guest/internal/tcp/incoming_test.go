@@ -36,7 +36,7 @@ func TestPartsOfAStreamAreJoined(t *testing.T) {
 			has[len(stream)] = has[len(stream)] || last
 			require.Equal(t, missing() > before, in.acceptData(piece{uint64(from), stream[from:to]}, last))
 			require.Equal(t, uint64(missing()), in.next)
-			require.Equal(t, missing() == len(has), in.over)
+			require.Equal(t, missing() == len(has), in.ended)
 			kept := uint64(0)
 			for i, e := range in.early {
 				kept += uint64(len(e.data))

@@ -5,12 +5,13 @@ import (
 	"slices"
 )
 
-// window is how much a connection takes that its program does not read.
-const window = 256 << 10
+// initialWindow is the most that a connection offers before any data has arrived, so that a program can still shrink its buffer.
+const initialWindow = 64 << 10
 
 // incoming is the direction towards this end.
 type incoming struct {
 	unread bytes.Buffer
+	window uint64  // how much unread data the connection takes
 	next   uint64  // the position of the first byte that is missing; one more once the stream has ended
 	early  []piece // in order, apart from each other, behind next
 	end    uint64  // the stream's length, if lastSeen
@@ -18,8 +19,8 @@ type incoming struct {
 	limit    uint64
 	told     uint64 // next, as the peer knows it
 	lastSeen bool
-	over     bool // all has arrived
-	deaf     bool // the program reads no more, and what arrives is thrown away
+	ended    bool // all has arrived
+	discard  bool // the program reads no more, and what arrives is thrown away
 }
 
 // piece is a part of a stream that has arrived before what precedes it.
@@ -45,18 +46,18 @@ func (in *incoming) acceptData(p piece, last bool) bool {
 			in.early = slices.Delete(in.early, 0, 1)
 		}
 	}
-	if in.lastSeen && in.next == in.end && !in.over {
-		in.over = true
+	if in.lastSeen && in.next == in.end && !in.ended {
+		in.ended = true
 		in.next++
 	}
 	return in.next > before
 }
 
 func (in *incoming) append(p piece) {
-	if in.over || p.end() <= in.next {
+	if in.ended || p.end() <= in.next {
 		return
 	}
-	if !in.deaf {
+	if !in.discard {
 		in.unread.Write(p.data[in.next-p.at:])
 	}
 	in.next = p.end()
@@ -88,7 +89,13 @@ func (in *incoming) bufferOutOfOrder(p piece) {
 }
 
 // windowEnd is how far the peer could send now.
-func (in *incoming) windowEnd() uint64 { return in.next + window - uint64(in.unread.Len()) }
+func (in *incoming) windowEnd() uint64 {
+	window := in.window
+	if in.next == 0 {
+		window = min(window, initialWindow)
+	}
+	return max(in.limit, in.next+window-min(window, uint64(in.unread.Len())))
+}
 
 // buildAck returns what a packet that leaves now says of this direction.
 func (in *incoming) buildAck() (has uint64, room uint32) {

@@ -1,0 +1,194 @@
+package tcp
+
+import (
+	"time"
+
+	"github.com/seedbed-sim/seedbed/guest/wasi"
+)
+
+// receive handles a packet of this connection.
+func (c *Conn) receive(m *packet) {
+	now := c.stack.p.Elapsed()
+	state, received, finished := c.state, c.in.next, c.IsFinished()
+	switch {
+	case m.kind == resets:
+		c.handleReset()
+		return
+	case m.kind == answers:
+		if c.state == dialling {
+			c.answer = m.answer
+			c.becomeOpen(now - m.echo)
+		}
+		c.ackAt = now // the listener waits for it
+	case c.state == answering:
+		if c.listener.closed {
+			c.reset(wasi.ECONNABORTED)
+			return
+		}
+		c.becomeOpen(now - m.echo)
+		c.listener.enqueue(c)
+	}
+	if m.at <= c.in.told { // the packet that the next acknowledgement is for, or a later copy of it
+		c.echo = max(c.echo, m.sent)
+	}
+	c.handleAck(m, now)
+	if !c.receiveData(m, now) {
+		c.reset(wasi.ECONNRESET)
+		return
+	}
+	c.flushAndSchedule(now)
+	c.maybeNotify(c.state != state || c.in.next != received || c.IsFinished() != finished)
+}
+
+// maybeNotify calls Notify if something has changed, or a blocked writer can continue.
+func (c *Conn) maybeNotify(changed bool) {
+	if c.blocked && c.state == open && c.out.hasAmpleRoom() {
+		c.blocked, changed = false, true
+	}
+	if changed && c.Notify != nil {
+		c.Notify()
+	}
+}
+
+func (c *Conn) handleReset() {
+	switch {
+	case c.state == dialling:
+		c.becomeFailed(wasi.ECONNREFUSED)
+	case c.IsFinished():
+		c.stack.removeConn(c)
+	default:
+		c.becomeFailed(wasi.ECONNRESET)
+	}
+}
+
+// receiveData takes a packet's data, and decides when to acknowledge it. It returns false if nobody will ever read the data.
+func (c *Conn) receiveData(m *packet, now time.Duration) bool {
+	// A reply soon follows most messages, and carries the acknowledgement.
+	const delay = 40 * time.Millisecond
+	p := piece{m.at, m.data}
+	switch {
+	case m.kind == probes:
+		c.ackAt = now
+	case len(m.data) == 0 && m.kind != ends:
+	case (c.closed || c.readClosed && c.out.ended) && !c.in.ended && p.end() > c.in.next && len(m.data) > 0:
+		return false
+	case c.in.acceptData(p, m.kind == ends) && !c.closed && !m.urgent && c.in.next-c.in.told < c.in.window/4:
+		c.ackAt = min(c.ackAt, now+delay)
+	default: // the peer lacks an acknowledgement or needs one soon, or this end lacks a packet, or no reply can follow
+		c.ackAt = now
+	}
+	return true
+}
+
+// flush is flushAndSchedule for a call of the program.
+func (c *Conn) flush() {
+	c.flushAndSchedule(c.stack.p.Elapsed())
+	c.stack.deliverLoopback()
+}
+
+// flushAndSchedule sends what may leave, and sets the timers. Each call, packet and timer ends with it.
+func (c *Conn) flushAndSchedule(now time.Duration) {
+	if c.state == open {
+		c.maybeSend()
+	}
+	if c.ackAt != never && c.isLoopback() {
+		c.send(carries, c.out.next, nil)
+	}
+	switch {
+	case c.state != open || c.out.isWaiting():
+		c.armRetransmit(now)
+	case !c.closed && !c.IsFinished():
+		c.armKeepAlive()
+	default: // nothing more is expected of the peer
+		c.retryAt = never
+		if c.closed && c.forgetAt == 0 {
+			c.stack.enterTimeWait(c, now)
+		}
+	}
+	c.stack.alarms.set(c, min(c.ackAt, c.retryAt))
+}
+
+// maybeSend sends what the peer has room for. After a timeout that is one packet until the peer acknowledges it: if the peer is
+// unreachable, all others would be lost too.
+func (c *Conn) maybeSend() {
+	out := &c.out
+	for c.retries == 0 || out.next == out.acked {
+		data, last := out.packet(out.next)
+		if len(data) == 0 && !last {
+			return
+		}
+		out.next = c.sendData(out.next, data, last)
+		out.sent = max(out.sent, out.next)
+	}
+}
+
+// sendData returns the position after the data.
+func (c *Conn) sendData(at uint64, data []byte, last bool) uint64 {
+	if at < c.out.sent {
+		c.retransmitted++
+	}
+	if last {
+		c.send(ends, at, data)
+		return at + uint64(len(data)) + 1
+	}
+	c.send(carries, at, data)
+	return at + uint64(len(data))
+}
+
+// sendHandshake sends this end's first packet.
+func (c *Conn) sendHandshake() {
+	if c.state == dialling {
+		c.send(opens, 0, nil)
+	} else {
+		c.send(answers, 0, nil)
+	}
+}
+
+func (c *Conn) send(kind kind, at uint64, data []byte) {
+	m := packet{kind: kind, dialler: c.key.dialled, number: c.key.number, answer: c.answer, at: at, data: data}
+	if m.dialler {
+		m.port, m.from = c.remote.Port, c.local.Port
+	} else {
+		m.port, m.from = c.local.Port, c.remote.Port
+	}
+	if kind == opens {
+		m.route = &route{c.local.IP, c.remote.IP}
+	}
+	if end := at + uint64(len(data)); len(data) > 0 {
+		m.urgent = end == c.out.limit || end == c.out.written && !c.out.hasAmpleRoom()
+	}
+	m.has, m.room = c.in.buildAck()
+	m.sent, m.echo = c.stack.p.Elapsed(), c.echo
+	c.ackAt = never
+	c.stack.send(c.key.peer, m)
+}
+
+func (c *Conn) becomeOpen(rtt time.Duration) {
+	if c.listener != nil {
+		c.listener.answering--
+	}
+	c.state = open
+	c.sampleRTT(rtt)
+	c.expectsAck, c.retries = false, 0
+}
+
+// reset aborts the connection, and tells the peer.
+func (c *Conn) reset(why error) {
+	if c.failure == nil {
+		c.send(resets, 0, nil)
+		c.becomeFailed(why)
+	}
+}
+
+func (c *Conn) becomeFailed(why error) {
+	if c.state == answering {
+		c.listener.answering--
+	}
+	c.failure, c.unreported = why, why
+	if why == wasi.ECONNRESET && c.in.ended && !c.out.ended { // Linux's answer in CLOSE-WAIT
+		c.unreported = wasi.EPIPE
+	}
+	c.out.unacked, c.in.early = nil, nil
+	c.stack.removeConn(c)
+	c.maybeNotify(true)
+}
