@@ -21,6 +21,7 @@ type call struct {
 	ready    func() bool
 	deadline time.Duration
 	finish   handler
+	timedOut bool // the file's timeout has expired, so the call must not block again
 }
 
 type (

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
@@ -35,6 +36,8 @@ type description struct {
 	flags      uint32 // the access mode and the status flags, such as O_NONBLOCK
 	references int
 	uses       uint64 // system calls so far, by which edge-triggered epoll sees that the program has reacted
+
+	readTimeout, writeTimeout time.Duration // of a socket's blocking calls; 0 if there is none
 }
 
 func (d *description) state() *description                       { return d }
@@ -147,7 +150,7 @@ var descriptorCalls = handlers{
 	"write":    writeDescriptor,
 	"readv":    readVectors,
 	"writev":   writeVectors,
-	"close":    func(c *call) (int64, error) { return 0, c.closeDescriptor(c.int32(0)) },
+	"close":    closeAndLinger,
 	"fstat":    statDescriptor,
 	"fcntl":    controlDescriptor,
 	"ioctl":    controlDevice,
@@ -157,6 +160,14 @@ var descriptorCalls = handlers{
 	"pipe":     func(c *call) (int64, error) { return c.createPipe(0) },
 	"pipe2":    func(c *call) (int64, error) { return c.createPipe(uint32(c.args[1])) },
 	"eventfd2": createEventCounter,
+}
+
+func closeAndLinger(c *call) (int64, error) {
+	s, isTCP := c.lookUp(c.int32(0)).(*tcpSocket)
+	if err := c.closeDescriptor(c.int32(0)); err != nil || !isTCP {
+		return 0, err
+	}
+	return s.linger(c)
 }
 
 func readDescriptor(c *call) (int64, error) {
@@ -182,7 +193,7 @@ func readVectors(c *call) (int64, error) {
 // readFile reads into b, and from there into buffers, if there are any.
 func (c *call) readFile(f file, b []byte, buffers [][]byte) (int64, error) {
 	n, err := f.read(b)
-	if errnoOf(err) == linux.EAGAIN && !f.state().nonblocking() {
+	if errnoOf(err) == linux.EAGAIN && c.mayBlock(f) {
 		return c.awaitEvents(f, linux.Readable, func(c *call) (int64, error) { return c.readFile(f, b, buffers) })
 	}
 	c.chargeCopy(n)
@@ -192,10 +203,24 @@ func (c *call) readFile(f file, b []byte, buffers [][]byte) (int64, error) {
 
 // awaitEvents blocks until a file has one of some events. As on Linux, closing the descriptor meanwhile does not end the call.
 func (c *call) awaitEvents(f file, events linux.Events, retry handler) (int64, error) {
+	timeout := f.state().writeTimeout
+	if events&linux.POLLIN != 0 {
+		timeout = f.state().readTimeout
+	}
+	return c.awaitCondition(f, timeout, func() bool { return f.poll()&events != 0 }, retry)
+}
+
+func (c *call) mayBlock(f file) bool { return !f.state().nonblocking() && !c.timedOut }
+
+// awaitCondition keeps a file open, and blocks until ready is true or a timeout other than 0 has expired.
+func (c *call) awaitCondition(f file, timeout time.Duration, ready func() bool, retry handler) (int64, error) {
 	retain(f)
-	c.ready, c.deadline = func() bool { return f.poll()&events != 0 }, Never
+	if c.ready, c.deadline = ready, Never; timeout > 0 {
+		c.deadline = c.Monotonic() + timeout
+	}
 	c.finish = func(c *call) (int64, error) {
 		defer release(f)
+		c.timedOut = c.deadline <= c.Monotonic()
 		return retry(c)
 	}
 	return 0, errBlocked
@@ -228,7 +253,7 @@ func (c *call) writeFile(f file, b []byte, written int) (int64, error) {
 	total := written + n
 	incomplete := err == nil && total < len(b) && f.canPoll() || errnoOf(err) == linux.EAGAIN
 	switch {
-	case incomplete && !f.state().nonblocking():
+	case incomplete && c.mayBlock(f):
 		return c.awaitEvents(f, linux.Writable, func(c *call) (int64, error) { return c.writeFile(f, b, total) })
 	case total == 0:
 		return 0, err

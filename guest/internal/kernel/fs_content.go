@@ -27,7 +27,6 @@ var contentCalls = handlers{
 	"readahead":       func(c *call) (int64, error) { _, err := c.openFile(0, linux.EINVAL); return 0, err },
 	"sendfile":        sendFile,
 	"copy_file_range": copyFileRange,
-	"splice":          func(*call) (int64, error) { return 0, linux.EINVAL }, // as for files that cannot splice: callers then copy
 }
 
 func (f *openFile) read(b []byte) (int, error) {

@@ -48,8 +48,9 @@ type Process struct {
 	started time.Duration // likewise
 	cpu     time.Duration // charged so far
 
-	spare   *call   // saves an allocation for each call that does not block
-	blocked []*call // in the order in which they blocked
+	spare    *call     // saves an allocation for each call that does not block
+	transfer *transfer // likewise for each message of a socket
+	blocked  []*call   // in the order in which they blocked
 }
 
 // firstPID is not 1, which programs take for an init process.
@@ -74,6 +75,7 @@ func (p *Process) Close() {
 	for number := range p.descriptors {
 		_ = p.closeDescriptor(int32(number)) // it may be free
 	}
+	p.net.closeFilesInFlight()
 	p.Machine.process = nil
 }
 

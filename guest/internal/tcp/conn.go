@@ -12,9 +12,6 @@ import (
 
 // Conn is one end of a connection.
 type Conn struct {
-	// Notify, if not nil, is called when a packet or a timer has brought data, room to write, or a change of state.
-	Notify func()
-
 	stack    *Stack
 	key      key
 	answer   uint64 // the listener's number; 0 until the dialler knows it
@@ -30,7 +27,6 @@ type Conn struct {
 	closedSecond bool  // the peer's stream ended before this end's
 	readClosed   bool
 	ephemeral    bool // Dial chose the port
-	blocked      bool // a write has found the buffer full, and awaits a notification
 
 	in  incoming
 	out outgoing
@@ -91,9 +87,6 @@ func (c *Conn) applyOptions(o Options) {
 	}
 }
 
-// Options returns the connection's options.
-func (c *Conn) Options() Options { return c.options }
-
 // SetOptions changes the connection's options.
 func (c *Conn) SetOptions(o Options) {
 	if o.KeepAlive && !c.options.KeepAlive {
@@ -103,7 +96,6 @@ func (c *Conn) SetOptions(o Options) {
 	if c.failure == nil {
 		c.maybeUpdateWindow()
 		c.flush()
-		c.maybeNotify(false)
 	}
 }
 
@@ -158,13 +150,9 @@ func (c *Conn) FreeSpace() int { return c.out.freeSpace() }
 // Readable reports whether Read would return anything but EAGAIN.
 func (c *Conn) Readable() bool { return c.in.unread.Len() > 0 || c.IsReadClosed() }
 
-// Writable reports whether Write would fail, or a third of the buffer is free. If not, Notify is called once that changes.
+// Writable reports whether Write would fail, or a third of the buffer is free.
 func (c *Conn) Writable() bool {
-	if c.IsWriteClosed() || c.state == open && c.out.hasAmpleRoom() {
-		return true
-	}
-	c.blocked = true
-	return false
+	return c.IsWriteClosed() || c.state == open && c.out.hasAmpleRoom()
 }
 
 // Read consumes data that has arrived, even if the connection has failed since. Without data it returns EAGAIN, the connection's
@@ -210,11 +198,8 @@ func (c *Conn) Write(b []byte) (int, error) {
 		done += c.out.write(b[done:])
 		c.flush()
 	}
-	if done < len(b) {
-		c.blocked = true
-		if done == 0 {
-			return 0, wasi.EAGAIN
-		}
+	if done == 0 && len(b) > 0 {
+		return 0, wasi.EAGAIN
 	}
 	return done, nil
 }
@@ -250,7 +235,7 @@ func (c *Conn) Close() {
 	if c.closed {
 		return
 	}
-	c.closed, c.Notify = true, nil
+	c.closed = true
 	switch {
 	case c.failure != nil:
 	case c.state == dialling:

@@ -9,7 +9,6 @@ import (
 // receive handles a packet of this connection.
 func (c *Conn) receive(m *packet) {
 	now := c.stack.p.Elapsed()
-	state, received, finished := c.state, c.in.next, c.IsFinished()
 	switch {
 	case m.kind == resets:
 		c.handleReset()
@@ -37,17 +36,6 @@ func (c *Conn) receive(m *packet) {
 		return
 	}
 	c.flushAndSchedule(now)
-	c.maybeNotify(c.state != state || c.in.next != received || c.IsFinished() != finished)
-}
-
-// maybeNotify calls Notify if something has changed, or a blocked writer can continue.
-func (c *Conn) maybeNotify(changed bool) {
-	if c.blocked && c.state == open && c.out.hasAmpleRoom() {
-		c.blocked, changed = false, true
-	}
-	if changed && c.Notify != nil {
-		c.Notify()
-	}
 }
 
 func (c *Conn) handleReset() {
@@ -190,5 +178,4 @@ func (c *Conn) becomeFailed(why error) {
 	}
 	c.out.unacked, c.in.early = nil, nil
 	c.stack.removeConn(c)
-	c.maybeNotify(true)
 }

@@ -53,7 +53,10 @@ func (c *Conn) retransmitTimeout() time.Duration {
 	return min(rto<<min(c.retries, 10), timing.MaxRTO)
 }
 
+// sampleRTT caps a sample, because a longer one comes from a paused node. It would stretch later timeouts beyond the length of the
+// faults, which is the grace that liveness checks allow.
 func (t *timers) sampleRTT(rtt time.Duration) {
+	rtt = min(rtt, time.Second)
 	if t.rtt == 0 {
 		t.rtt, t.rttVar = rtt, rtt/2
 		return

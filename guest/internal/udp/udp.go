@@ -68,7 +68,6 @@ func (s *Stack) Receive(from sim.NodeID, msg sim.Message) bool {
 	case *refusal:
 		if k := s.findSocket(m.from, m.to); k != nil && k.IsConnected() {
 			k.err = wasi.ECONNREFUSED
-			k.notify()
 		}
 	default:
 		return false
@@ -125,7 +124,6 @@ type Socket struct {
 	Local      inet.Binding // its port must not change between Bind and Unbind
 	Remote     inet.Addr    // the only peer of a connected socket; otherwise the zero value
 	RecvBuffer int
-	Notify     func() // if not nil, called when a datagram or an error has arrived
 
 	stack    *Stack
 	queue    []*Datagram
@@ -221,13 +219,6 @@ func (k *Socket) enqueue(m *Datagram) {
 	}
 	k.occupied += size
 	k.queue = append(k.queue, m)
-	k.notify()
-}
-
-func (k *Socket) notify() {
-	if k.Notify != nil {
-		k.Notify()
-	}
 }
 
 // Peek returns the datagram that has waited longest, or nil.
