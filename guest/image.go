@@ -18,6 +18,8 @@ type image struct {
 	globals int
 	imports int    // functions that it imports: their numbers come first
 	names   []byte // section of names; functions is made of it when a stack is shown
+
+	timeZones string // the zip archive that package guest/build has appended; may be empty
 }
 
 // segment is data that a program has in its memory from the start.
@@ -58,6 +60,11 @@ func newImage(file []byte) (i *image, err error) {
 		id := r.Byte()
 		body := r.Bytes(r.Number())
 		switch id {
+		case customSection:
+			if section := wasm.Read(body); string(section.Bytes(section.Number())) == "seedbed.zoneinfo" {
+				i.timeZones = string(section.Rest())
+				continue
+			}
 		case dataCountSection:
 			continue
 		case dataSection:

@@ -91,7 +91,10 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 		}
 		output := []string{"-o", file, p.path}
 		_, failure := p.forWebAssembly().runGo(ctx, command, slices.Concat(flags, p.ldflags, mode, output)...)
-		if failure == nil || ctx.Err() != nil {
+		if failure == nil {
+			return p.appendTimeZones(file)
+		}
+		if ctx.Err() != nil {
 			return failure
 		}
 		failed, err := p.listFailures(ctx, flags)

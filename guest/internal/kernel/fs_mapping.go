@@ -13,7 +13,7 @@ import (
 // mapping is memory of a process that shows a file.
 //
 // There are no page faults, so the memory is a copy. A write to the file is copied to it at once. A store to it is found by comparison:
-// before that part of the file is read, cut or synced, at the end of the mapping or the process, and otherwise once in writeBackPeriod.
+// before that part of the file is read, cut or synced, at the end of the mapping or the process, and otherwise by maybeWriteBack.
 // Whole pages are then written to the file, as Linux does, and the bytes that changed are copied to its other mappings.
 type mapping struct {
 	file    *openFile
@@ -128,6 +128,15 @@ func (s *addressSpace) maybeWriteBack() {
 	if len(s.mappings) > 0 && s.process.Elapsed() >= s.wroteBack+writeBackPeriod {
 		s.wroteBack = s.process.Elapsed()
 		s.writeBackAll()
+		return
+	}
+	// Another goroutine may be waiting to see a store through a second mapping. Only small files are cheap enough to compare this often.
+	const small = 64 * linux.PageSize
+	for _, m := range s.mappings {
+		isAlias := func(other *mapping) bool { return other != m && other.file.Node == m.file.Node }
+		if m.clean != nil && m.file.Size() <= small && slices.ContainsFunc(s.mappings, isAlias) {
+			s.writeBackMapping(m, vfs.WholeFile)
+		}
 	}
 }
 

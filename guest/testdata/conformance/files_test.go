@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/user"
 	"slices"
 	"strings"
 	"syscall"
@@ -340,6 +341,16 @@ func TestDevicesBehave(t *testing.T) {
 	defer os.Remove(shared.Name())
 	s.ok(errorOf(shared.WriteAt([]byte("abc"), 4094)), shared.Truncate(4095), shared.Truncate(4097), shared.Sync(), shared.Close())
 	s.equal(s.text(shared.Name())[4093:], "\x00a\x00\x00")
+}
+
+func TestSystemFilesDescribeTheMachine(t *testing.T) {
+	s := enterScratch(t)
+	root, err := user.LookupId("0")
+	s.ok(err)
+	s.equal(root.Username, "root")
+	zone, err := time.LoadLocation("Asia/Kolkata")
+	s.ok(err)
+	s.equal(time.Unix(1e9, 0).In(zone).Format("15:04 MST"), "07:16 IST")
 }
 
 func TestProcDescribesTheProcess(t *testing.T) {
