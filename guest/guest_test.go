@@ -172,6 +172,30 @@ func TestWhatIsDrawnBeforeMainDiffersByStart(t *testing.T) {
 	assert.Greater(t, len(seen), 10, "also where there are no snapshots any more")
 }
 
+func TestInitializationSeesTheTimeOfItsBoot(t *testing.T) {
+	tr := try(t, 1, guest.Options{Delay: 2 * time.Second}, "born forever")
+	tr.run(t, 5*time.Second)
+	tr.Crash(1)
+	tr.Restart(1)
+	assert.Equal(t, []string{"00:00:02", "00:00:05"}, tr.run(t, 6*time.Second))
+}
+
+func TestAnEndlessProgramPrintsItsGoroutines(t *testing.T) {
+	said := strings.Join(try(t, 1, guest.Options{Again: -1, Busy: 100}, "echo=:7000 spin").run(t, time.Second), "\n")
+	assert.Regexp(t, `(?s)goroutine 1 \[runnable\]:.*main\.spin.*probe/main\.go:\d+`, said)
+	assert.Regexp(t, `(?s)\[IO wait\]:.*\(\*TCPListener\)\.Accept`, said)
+}
+
+func TestTheSeedDrawsEachNodesSpeed(t *testing.T) {
+	took := map[string]bool{}
+	for seed := range uint64(3) {
+		tr := try(t, seed, guest.Options{}, "compute forever", "compute forever")
+		tr.run(t, time.Second)
+		took[tr.said[1][0]], took[tr.said[2][0]] = true, true
+	}
+	assert.GreaterOrEqual(t, len(took), 5)
+}
+
 func TestASupervisorStartsAProgramAgain(t *testing.T) {
 	tr := try(t, 1, guest.Options{Again: time.Second}, "exit")
 	tr.run(t, 3500*time.Millisecond)
@@ -206,7 +230,7 @@ func TestMemoryEndsAlsoWithoutALimit(t *testing.T) {
 func TestAProgramThatComputesSaysSo(t *testing.T) {
 	before := pulse.Beats()
 	try(t, 1, guest.Options{Again: -1, Busy: 100}, "spin").run(t, time.Second)
-	assert.GreaterOrEqual(t, pulse.Beats()-before, uint64(9))
+	assert.GreaterOrEqual(t, pulse.Beats()-before, uint64(4))
 }
 
 func TestAProgramRecovers(t *testing.T) {

@@ -47,8 +47,8 @@ func contents(t *testing.T, dir string) map[string]string {
 	return all
 }
 
-// TestModulesThatLackFiles builds a program each way in which a module can come to it. None changes a file of it.
-func TestModulesThatLackFiles(t *testing.T) {
+// TestModulesWithFilesForLinux builds a program each way in which a module can come to it. None changes a file of it.
+func TestModulesWithFilesForLinux(t *testing.T) {
 	t.Setenv("GOFLAGS", "-mod=mod") // would have the go command write go.mod
 	goCommand := func(dir string, args ...string) {
 		c := exec.Command("go", args...)
@@ -145,8 +145,8 @@ func TestObstacles(t *testing.T) {
 		require.NoError(t, err)
 		return strings.ReplaceAll(found.Error(), "example.com/obstacles/", "")
 	}
-	assert.Equal(t, `forks does not compile for wasip1: forks.go:6:14: undefined: syscall.Setpgid (and 1 more); imported by fails → between
-windows has no files for wasip1; imported by fails → between
+	assert.Equal(t, `forks does not compile: forks.go:6:14: undefined: syscall.Kqueue (and 1 more); imported by fails → between
+windows has no files for Linux; imported by fails → between
 cgo needs cgo; imported by fails`, inspect("./fails"))
 	assert.Equal(t, `face does not work without cgo; imported by compiles
 starts starts other programs: List in starts.go; imported by compiles
@@ -184,8 +184,9 @@ func TestBadInput(t *testing.T) {
 // TestAnUnknownRelease builds with releases whose standard library is not as we know it.
 func TestAnUnknownRelease(t *testing.T) {
 	for _, c := range []struct{ file, text, changed, missing string }{
-		{"net/fd_fake.go", ") accept() (", ") accept(flags int) (", "func (*netFD).accept() (*netFD, error) in net/fd_fake.go"},
-		{"syscall/fs_wasip1.go", "joinPath(", "joined(", "the declarations that seedbed needs in package syscall: seedbed_environment.go:"},
+		{"runtime/mem_wasm.go", "sbrk(n uintptr)", "sbrk(n, m uintptr)", "func sbrk(uintptr) unsafe.Pointer in runtime/mem_wasm.go"},
+		{"runtime/proc.go", "fn := main_main", "var fn = main_main", "fn := main_main in runtime/proc.go"},
+		{"runtime/mem_wasm.go", "currentMemory", "memoryNow", "the declarations that seedbed needs in package runtime: "},
 	} {
 		t.Run(c.file, func(t *testing.T) {
 			t.Setenv("GOROOT", changedRelease(t, c.file, c.text, c.changed))

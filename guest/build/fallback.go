@@ -14,8 +14,11 @@ type port struct {
 	failure *Obstacle // why it did not compile at the first attempt; nil if it has not failed
 }
 
-// detectsProcessor has no use for Linux's files: they read the features of a processor that is not there.
-const detectsProcessor = "golang.org/x/sys/cpu"
+// keepWebAssembly are the packages whose files for WebAssembly are the right ones on a node.
+var keepWebAssembly = []string{
+	"golang.org/x/sys/cpu",                  // Linux's read the features of a processor that is not there
+	"github.com/seedbed-sim/seedbed/assert", // every release tells a node from production by that
+}
 
 // choosePorts gives a port to each package that has none, and lists the packages that only fallbacks import.
 func (p *preparation) choosePorts(ctx context.Context) error {
@@ -76,7 +79,7 @@ func (p *preparation) chooseFirstPort(l *listed) error {
 	}
 	p.ports[l.Dir] = &port{selection: s}
 	switch {
-	case l.path() == detectsProcessor:
+	case slices.Contains(keepWebAssembly, l.path()):
 		_, err = p.descend(l, len(targets)-1)
 	case s.assembly && !hasAdditions(l) || len(l.GoFiles)+len(s.tests) == 0:
 		_, err = p.descend(l, 1)
@@ -142,7 +145,7 @@ func (p *preparation) reachable() []*listed {
 			}
 		}
 	}
-	return list
+	return slices.DeleteFunc(slices.Clone(p.packages), func(l *listed) bool { return !seen[l] })
 }
 
 // listDeviations lists the packages that are built otherwise than in production.
@@ -150,7 +153,7 @@ func (p *preparation) listDeviations() (list []Obstacle) {
 	for _, l := range p.reachable() {
 		port, why := p.ports[l.Dir], ""
 		switch {
-		case port == nil || l.isTests():
+		case port == nil || l.isTests() || slices.Contains(keepWebAssembly, l.path()):
 		case port.rung > 0:
 			why = port.why
 		case hasAdditions(l) && !port.assembly:

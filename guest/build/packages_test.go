@@ -25,9 +25,9 @@ func TestTestsThatCannotBeCompiled(t *testing.T) {
 	for pkg, want := range map[string]string{
 		"./clean": "example.com/obstacles/clean has no tests",
 		"./cgo":   "example.com/obstacles/cgo needs cgo",
-		"./wrong": "example.com/obstacles/wrong does not compile for wasip1: wrong_test.go:5:30: undefined: gone",
-		"./fails": `example.com/obstacles/forks does not compile for wasip1: forks.go:6:14: undefined: syscall.Setpgid (and 1 more); imported by example.com/obstacles/fails → example.com/obstacles/between
-example.com/obstacles/windows has no files for wasip1; imported by example.com/obstacles/fails → example.com/obstacles/between
+		"./wrong": "example.com/obstacles/wrong does not compile: wrong_test.go:5:30: undefined: gone",
+		"./fails": `example.com/obstacles/forks does not compile: forks.go:6:14: undefined: syscall.Kqueue (and 1 more); imported by example.com/obstacles/fails → example.com/obstacles/between
+example.com/obstacles/windows has no files for Linux; imported by example.com/obstacles/fails → example.com/obstacles/between
 example.com/obstacles/cgo needs cgo; imported by example.com/obstacles/fails`,
 	} {
 		_, err := build.Build(t.Context(), build.Options{Dir: dir, Package: pkg, Tests: true, Output: filepath.Join(t.TempDir(), "x.wasm")})

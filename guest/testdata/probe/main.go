@@ -15,17 +15,28 @@ import (
 	"strings"
 	"syscall"
 	"time"
+	"unsafe"
 )
 
 const page = 4096
 
-var drawnBeforeMain = rand.Uint64()
+var (
+	drawnBeforeMain = rand.Uint64()
+	initialized     = time.Now()
+)
 
 var deeds = map[string]func(arg string){
 	"drawn": func(string) { fmt.Println(drawnBeforeMain, rand.Uint64()) },
+	"born":  func(string) { fmt.Println(initialized.UTC().Format(time.TimeOnly)) },
 	"exit":  func(string) { os.Exit(3) },
 	"panic": func(arg string) { panic(arg) },
 	"spin":  func(string) { spin() },
+	"compute": func(string) {
+		began := time.Now()
+		for range 10_000_000 {
+		}
+		fmt.Println(time.Since(began).Round(100 * time.Microsecond))
+	},
 	"recover": func(string) {
 		defer fmt.Println("and the rest is done")
 		fmt.Println(caught(nil))
@@ -92,7 +103,9 @@ var deeds = map[string]func(arg string){
 		}
 		found := fmt.Sprint(view[0], view[page])
 		view[0]++
-		err = syscall.Msync(view, syscall.MS_SYNC)
+		if _, _, errno := syscall.Syscall(syscall.SYS_MSYNC, uintptr(unsafe.Pointer(&view[0])), 2*page, syscall.MS_SYNC); errno != 0 {
+			err = errno
+		}
 		view[page]++
 		last := make([]byte, 1)
 		f.ReadAt(last, page)
