@@ -111,7 +111,9 @@ func walk(dir *vfs.Node, path string) map[string]*vfs.Node {
 	return all
 }
 
-func (m *machine) names() string { return strings.Join(slices.Sorted(maps.Keys(walk(m.fs.Root, ""))), " ") }
+func (m *machine) names() string {
+	return strings.Join(slices.Sorted(maps.Keys(walk(m.fs.Root, ""))), " ")
+}
 
 func (m *machine) read(path string) string {
 	b := make([]byte, m.node(path).Size())
@@ -259,7 +261,9 @@ type plainDisk struct{ sim.FileSystem }
 
 func TestADiskWithoutVolumesHoldsATree(t *testing.T) {
 	m := newMachine(t, 1, vfs.Ext4, loseAll, nil)
-	boot := func() { m.fs = vfs.New(plainDisk{m.Boot().(sim.FileSystem)}, vfs.Config{Now: func() int64 { return 0 }}) }
+	boot := func() {
+		m.fs = vfs.New(plainDisk{m.Boot().(sim.FileSystem)}, vfs.Config{Now: func() int64 { return 0 }})
+	}
 	boot()
 	m.run("mkdir a; create a/t; append a/t new; create a/f; create a/g; mv a/t a/f; rm a/g; mv a b; fsync b/f")
 	assert.Equal(t, linux.EPERM, m.place("link").Link(m.node("b/f")))
