@@ -214,7 +214,7 @@ func onDescriptor(h nodeHandler) handler {
 	}
 }
 
-var fileCalls = joinHandlers(openCalls, contentCalls, nameCalls, attributeCalls, extendedAttributeCalls, syncCalls, mapCalls, inotifyCalls)
+var fileCalls = joinHandlers(openCalls, contentCalls, copyCalls, nameCalls, attributeCalls, extendedAttributeCalls, syncCalls, mapCalls, inotifyCalls)
 
 func joinHandlers(tables ...handlers) handlers {
 	all := handlers{}

@@ -21,7 +21,7 @@ const (
 // provideSystemFiles adds what a minimal distribution has.
 func (fs *fileSystem) provideSystemFiles() {
 	m := fs.machine
-	for _, dir := range [...]string{"home", "root", "run", "var/lib", "var/log", "var/run"} {
+	for _, dir := range [...]string{"home", "mnt", "opt", "root", "run", "srv", "usr/bin", "var/lib", "var/log", "var/run"} {
 		fs.Provide(dir, directoryMode, "")
 	}
 	fs.Provide("tmp", stickyMode, "")
