@@ -271,10 +271,12 @@ func remapMemory(c *call) (int64, error) {
 		return old.Off, nil
 	}
 	next := &mapping{shared: covers(s.sharedAnonymous, old)}
+	mayExtend := true
 	if list := s.isolate(old); len(list) > 0 {
+		mayExtend = list[0].claimed == 0
 		next = &mapping{file: list[0].file, offset: list[0].offset, shared: list[0].shared, writable: list[0].writable}
 	}
-	if extension := (volume.Extent{Off: old.End, End: old.Off + length}); covers(s.free, extension) {
+	if extension := (volume.Extent{Off: old.End, End: old.Off + length}); mayExtend && covers(s.free, extension) {
 		next.offset += old.End - old.Off
 		_, err := s.mapAt(next, extension)
 		return old.Off, err

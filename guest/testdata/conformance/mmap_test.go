@@ -93,7 +93,8 @@ func TestRemappingKeepsTheContent(t *testing.T) {
 		address, _, errno := syscall.Syscall6(syscall.SYS_MMAP, 0, size, readAndWrite, flags, uintptr(fd), 0)
 		s.equal(errno, syscall.Errno(0))
 		memory(address)[7] = 'a'
-		address, _, errno = syscall.Syscall6(syscall.SYS_MREMAP, address, size, 4*size, mayMove, 0, 0)
+		address, third, errno := syscall.Syscall6(syscall.SYS_MREMAP, address, size, 4*size, mayMove, 0, 0)
+		s.equal(third, 4*size)
 		s.equal(errno, syscall.Errno(0))
 		memory(address)[3*size] = 'b'
 		s.equal(memory(address)[7], 'a')

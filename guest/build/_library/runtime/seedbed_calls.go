@@ -50,7 +50,7 @@ func callKernel(number, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2, errno uintptr) 
 	if call.result < 0 {
 		return ^uintptr(0), 0, uintptr(-call.result)
 	}
-	return uintptr(call.result), 0, 0
+	return uintptr(call.result), a3, 0 // on amd64, r2 is the register of the third argument, and ristretto relies on that
 }
 
 // parkInCall is gopark without a stack check. netpoll makes the goroutine runnable again.
