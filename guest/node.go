@@ -60,7 +60,9 @@ func (n *node) runNode(p *sim.Proc) {
 		n.end = n.process.runProgram(m, name, start, console)
 		n.process = nil
 		p.Emit(n.end)
-		if again < 0 && !m.Stopping() || n.end.Exhausted != "" {
+		m.FinishSyncs()
+		// A signal may keep a program from learning of the failed sync for which it would have exited.
+		if again < 0 && (!m.WasSignalled() || m.HasFailedSync()) || n.end.Exhausted != "" {
 			m.IdleFor(sim.Forever)
 		}
 		m.IdleFor(max(again, 0)) // a program that was stopped waits for Start, not for a boot

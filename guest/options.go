@@ -26,7 +26,7 @@ type Options struct {
 	// Delay is how long after the first boot the program starts.
 	Delay time.Duration
 	// Again is how long after its end a program is started again, as a supervisor does; 0 means a second. Less than 0 means not before
-	// the machine boots, unless it was ended by a signal: then Start starts it.
+	// the machine boots, unless it was ended by a signal and no sync has failed: then Start starts it.
 	Again time.Duration
 	// POSIX selects POSIX's rules of durability: only a sync of a directory makes its entries durable. The default is ext4's rules.
 	POSIX bool

@@ -53,6 +53,7 @@ func (fs *fileSystem) handleTimer(timer sim.Timer) {
 	fs.syncs = slices.Delete(fs.syncs, i, i+1)
 	if s.done = true; !m.config.LyingSync {
 		s.err = vfs.Errno(m.Disk().SyncResult(timer))
+		m.failedSync = m.failedSync || s.err != nil
 	}
 	if m.process != nil {
 		m.process.files.maps.noteSyncResult(s.node, s.err)

@@ -19,7 +19,7 @@ func withKillPoint(name string, h handler) handler {
 	case "fsync", "fdatasync", "sync", "syncfs", "msync":
 		return func(c *call) (int64, error) {
 			if c.signals.killBeforeSync {
-				c.stopping = true
+				c.stopping, c.signalled = true, true
 				c.queueSignal(sigKill)
 				c.maybeDie()
 			}
@@ -28,3 +28,16 @@ func withKillPoint(name string, h handler) handler {
 	}
 	return h
 }
+
+// WasSignalled reports whether the latest process was sent a signal from outside, even if Start has come before its end.
+func (m *Machine) WasSignalled() bool { return m.signalled }
+
+// FinishSyncs runs the machine until the syncs of a dead process have completed. On Linux they delay its exit.
+func (m *Machine) FinishSyncs() {
+	for len(m.fs.syncs) > 0 {
+		m.waitForEvent(Never)
+	}
+}
+
+// HasFailedSync reports whether a sync has failed since the boot, so that the page cache may differ from the disk for good.
+func (m *Machine) HasFailedSync() bool { return m.failedSync }

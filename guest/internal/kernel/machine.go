@@ -34,6 +34,9 @@ type Machine struct {
 	lastPipe uint64              // inode number of the latest pipe
 	heard    map[sim.NodeID]bool // nodes from which a message has arrived since the process started
 	stopping bool                // a signal was sent, and the supervisor is to wait for Start
+
+	signalled  bool // see WasSignalled
+	failedSync bool // see HasFailedSync
 }
 
 // Boot returns the machine of a node that has just started.
@@ -81,7 +84,7 @@ func (m *Machine) receiveMail(mail sim.Mail) {
 			m.config.Receive(mail.Msg)
 		}
 	case timer.Name == signalTimer:
-		m.stopping = true
+		m.stopping, m.signalled = true, true
 		if m.process != nil {
 			m.process.queueSignal(int(timer.Key))
 		}
@@ -105,9 +108,6 @@ func (m *Machine) IdleFor(d time.Duration) {
 		m.waitForEvent(until)
 	}
 }
-
-// Stopping reports whether a signal was sent to the machine's program, and no Start since.
-func (m *Machine) Stopping() bool { return m.stopping }
 
 // IdleWhileStopping runs the machine without a process until Start.
 func (m *Machine) IdleWhileStopping() {

@@ -60,7 +60,7 @@ const firstPID = 100
 func (m *Machine) Start(e Exec) *Process {
 	m.lastPID++
 	p := &Process{Machine: m, exec: e, memory: e.Memory, pid: m.lastPID, limits: defaultLimits(), clock: m.Elapsed(), started: m.Elapsed()}
-	m.process = p
+	m.process, m.signalled = p, false
 	clear(m.heard)
 	for _, stream := range []file{newInputStream(e.Stdin), newOutputStream(e.Stdout), newOutputStream(e.Stderr)} {
 		_, _ = p.install(stream, false) // the table is empty
