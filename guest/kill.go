@@ -5,6 +5,6 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// KillBeforeSync is Signal with SIGKILL, delivered when the program next calls fsync or the like: its latest writes are then in the page
-// cache only. Start cancels it. It is for World.Do.
-func KillBeforeSync(env sim.Env) { kernel.KillBeforeSync(env) }
+// KillBeforeSync is Signal with SIGKILL, delivered when the program makes its nth call from now on of fsync or the like: its latest
+// writes are then in the page cache only. Start cancels it. It is for World.Do.
+func KillBeforeSync(env sim.Env, n int) { kernel.KillBeforeSync(env, n) }

@@ -36,7 +36,8 @@ func (n *node) runNode(p *sim.Proc) {
 	}
 	config := kernel.Config{
 		Name: name, Hosts: n.options.Hosts, Files: n.options.Files, POSIX: n.options.POSIX, LyingSync: n.options.LyingSync,
-		Contact: n.options.Contact, Unsupported: n.options.Unsupported, TimeZones: n.program.image.timeZones,
+		Contact: n.options.Contact, LoopbackOnly: n.options.LoopbackOnly, Unsupported: n.options.Unsupported,
+		TimeZones: n.program.image.timeZones,
 	}
 	var console Console
 	if n.options.Console != nil {

@@ -36,6 +36,8 @@ type Options struct {
 	Line func(env sim.Env, line string)
 	// Contact is told when the program has connected to another node, or has received a datagram from one; nil: nobody.
 	Contact func(peer sim.NodeID)
+	// LoopbackOnly is told when another node fails to reach a port because it is bound to a loopback address; nil: nobody.
+	LoopbackOnly func(port uint16)
 	// Unsupported is told of each system call that fails because the simulation lacks it; nil: nobody.
 	Unsupported func(call string)
 	// Assert is told of each line that the program writes to AssertFile; nil: there is no such file.

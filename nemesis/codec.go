@@ -150,6 +150,11 @@ func (c *Codec) Number(name string, n *int64, least, most int64) {
 	c.field(name, func() { integer(c, n, least, most) })
 }
 
+// Ordinal is a whole number from 1 to most, or is left out for 0.
+func (c *Codec) Ordinal(name string, n *int, most int) {
+	c.maybe(name, *n != 0, func() { integer(c, n, 1, most) })
+}
+
 // Text is any text.
 func (c *Codec) Text(name string, s *string) { c.field(name, func() { c.text(s) }) }
 

@@ -10,6 +10,20 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 )
 
+func TestAMissingDirectorySyncNeedsPOSIX(t *testing.T) {
+	buggy := openStore(t, "filesystem: posix\nargs: -skip-dir-sync")
+	failed := findViolation(buggy, 100)
+	require.NotNil(t, failed)
+	assert.Contains(t, failed.Property, "linearizable")
+	assert.Contains(t, reportOf(t, buggy, failed), "\n  needs POSIX's rules: a directory was not synced")
+
+	for _, spec := range []string{"filesystem: posix", "filesystem: ext4\nargs: -skip-dir-sync"} {
+		if failed := findViolation(openStore(t, spec), 100); failed != nil {
+			t.Errorf("%q, seed %d: %s", spec, failed.Seed, failed.Line())
+		}
+	}
+}
+
 func TestAFindingThatAlsoFailsUnderExt4SaysSo(t *testing.T) {
 	const spec = "args: -commit-delay 300ms -skip-start-sync\nfilesystem: "
 	for rules, want := range map[string]bool{posixRules: true, ext4Rules: false} {

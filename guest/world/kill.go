@@ -14,9 +14,9 @@ import (
 // it leaves the machine running: the page cache keeps unsynced data, and peers see their connections close.
 type Kill struct {
 	nemesis.Target
-	// BeforeSync delays the signal until the program next calls fsync or the like, when it has unsynced data. If that does not happen in
-	// the first three quarters of the window, it is killed then.
-	BeforeSync bool
+	// BeforeSync, unless 0, delays the signal until the program makes so many calls of fsync or the like, and sends it on entry to the
+	// last, when there is unsynced data. If that does not happen in the first three quarters of the window, the program is killed then.
+	BeforeSync int
 }
 
 func init() {
@@ -26,10 +26,10 @@ func init() {
 		Usual: nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: 100 * time.Millisecond, Max: 3 * time.Second}},
 		Fields: func(f *Kill, c *nemesis.Codec) {
 			c.Target(&f.Target)
-			c.Flag("before_sync", &f.BeforeSync)
+			c.Ordinal("before_sync", &f.BeforeSync, 1_000_000)
 		},
 		Draw: func(f *Kill, d *nemesis.Drawing, _ nemesis.FaultKind) {
-			f.Target, f.BeforeSync = d.Target(), d.Below(3) > 0
+			f.Target, f.BeforeSync = d.Target(), d.Below(4)
 		},
 		Strike: Kill.inject,
 		Late:   true,
@@ -37,8 +37,8 @@ func init() {
 }
 
 func (f Kill) String() string {
-	if f.BeforeSync {
-		return fmt.Sprintf("Kill{%s before sync}", f.Target)
+	if f.BeforeSync > 0 {
+		return fmt.Sprintf("Kill{%s before sync %d}", f.Target, f.BeforeSync)
 	}
 	return fmt.Sprintf("Kill{%s}", f.Target)
 }
@@ -47,11 +47,11 @@ func (f Kill) inject(on *nemesis.Scene, id sim.NodeID, until time.Duration) (hea
 	const sigkill = 9
 	s := beginSignalling(on, f, id)
 	kill := func() { s.send(func(env sim.Env) { guest.Signal(env, sigkill) }) }
-	if !f.BeforeSync {
+	if f.BeforeSync == 0 {
 		kill()
 		return s.heal
 	}
-	s.send(guest.KillBeforeSync)
+	s.send(func(env sim.Env) { guest.KillBeforeSync(env, f.BeforeSync) })
 	now := on.World.Now()
 	on.World.At(now.Add((until-time.Duration(now))/4*3), kill) // does nothing to a program that is dead
 	return s.heal

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -148,4 +149,35 @@ func TestAKilledProgramStartsAgain(t *testing.T) {
 			assert.Zero(t, r.Contents.Get("crashes"))
 		}
 	}
+}
+
+// A put syncs its temporary file, renames it, and syncs twice more. Only a kill between these leaves a value that is not durable.
+func TestAKillCanWaitForASync(t *testing.T) {
+	s := openStore(t, "args: -skip-start-sync")
+	for sync, want := range map[int]checkers.Verdict{1: checkers.Valid, 2: checkers.Invalid, 9: checkers.Valid} {
+		p := interruptCommit(s, Kill{Target: firstNode, BeforeSync: sync})
+		p.Faults[1].At = 900 * time.Millisecond // before the put
+		text, err := p.JSON()
+		require.NoError(t, err)
+		require.Contains(t, string(text), fmt.Sprintf(`"before_sync": %d`, sync))
+		p, err = nemesis.ReadPlan("plan", text)
+		require.NoError(t, err)
+		r := s.Run(p, harness.Options{})
+		assert.Equal(t, want, r.Verdict, "sync %d: %s", sync, r.Line())
+		assert.Equal(t, int64(1), r.Contents.Get("programs ended"), "sync %d", sync)
+	}
+}
+
+// With restart: boot, a spec says that its program must not see the page cache after a failed sync.
+func TestAProgramKilledInAFailingSyncWaitsForTheBoot(t *testing.T) {
+	s := openStore(t, "restart: boot")
+	p := s.Calm(1,
+		nemesis.Event{At: 500 * time.Millisecond, Until: 2500 * time.Millisecond, Fault: nemesis.SyncError{Target: firstNode, Rate: sim.Million}},
+		nemesis.Event{At: 1050 * time.Millisecond, Until: 1060 * time.Millisecond, Fault: Kill{Target: firstNode}})
+	p.Disk.SyncMin, p.Disk.SyncMax = 100*time.Millisecond, 100*time.Millisecond
+	p.Clients, p.Ops = 1, []nemesis.Op{{At: time.Second, Client: 1, Kind: "put", Key: "a", Value: "v1"}}
+	r, startedAt := runWatchingStarts(s, p)
+	assert.Equal(t, "valid", r.Line())
+	assert.Equal(t, int64(1), r.Contents.Get("programs ended"))
+	assert.Equal(t, 2500*time.Millisecond, startedAt)
 }

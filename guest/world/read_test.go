@@ -52,7 +52,7 @@ var malformed = map[string]string{
 	"nodes: 3":                                              "line 1: program: missing; for example: program: ./cmd/server",
 	"program: .":                                            "line 1: nodes: missing; for example: nodes: 3",
 	"- program: .":                                          "line 1: expected a mapping, found a list",
-	head + "nodez: 3":                                       "line 3: nodez: unknown field; the fields here are program, tags, nodes,",
+	head + "nodez: 3":                                       "line 3: nodez: unknown field; the fields here are program, tags, ldflags, nodes,",
 	"program: .\nnodes: many":                               `line 2: nodes: "many" is not a number of nodes from 1 to 255; for example: nodes: 3`,
 	"program: .\nnodes: 0":                                  `line 2: nodes: "0" is not a number of nodes`,
 	"program: .\nnodes: [a, b]":                             "line 2: nodes: expected a single value or a mapping, found a list",

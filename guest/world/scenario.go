@@ -247,11 +247,14 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 		bench = w.Maelstrom.Cluster(r, names(w.Nodes, func(n Node) string { return n.Name }))
 	}
 	contact := w.watchContacts(r)
-	running := watchPrograms(r, w.addNodes(r, c, bench, contact), w.watchOutput(r))
+	loopback := &loopbackLog{run: r}
+	running := watchPrograms(r, w.addNodes(r, c, bench, contact, loopback), w.watchOutput(r))
 	if c.awaitsSetup && w.honoursSetup() {
-		w.awaitSetup(r, running)
+		w.awaitSetup(r, running, loopback)
 	}
-	await := func(name string, wait harness.Progress) { r.Liveness(name, w.withDeadline(r.Plan, wait)) }
+	await := func(name string, wait harness.Progress) {
+		r.Liveness(name, w.withDeadline(r.Plan, loopback.annotate(wait)))
+	}
 	await("all programs run", running)
 	switch {
 	case bench != nil:
@@ -261,16 +264,17 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	}
 	if c.workload != nil {
 		expectAssertions(r, c.workload.assertions)
-		await("the workload ends", withCause(running, w.addWorkload(r, c.workload.Program, c.workloadOptions)))
+		await("the workload ends", withCause(running, w.addWorkload(r, c.workload.Program, c.workloadOptions, loopback)))
 	}
 }
 
 // addNodes adds a machine with the program for each node. bench is nil without Maelstrom.
-func (w *World) addNodes(r *harness.Run, c cluster, bench *maelstrom.Cluster, contact func(a, b sim.NodeID)) []life {
+func (w *World) addNodes(r *harness.Run, c cluster, bench *maelstrom.Cluster, contact func(a, b sim.NodeID), loopback *loopbackLog) []life {
 	lives := make([]life, len(c.nodes))
 	for i, o := range c.nodes {
 		lives[i].command = w.commandLine(o.Args)
 		o.Contact = func(peer sim.NodeID) { contact(sim.NodeID(i+1), peer) }
+		o.LoopbackOnly = func(port uint16) { loopback.add(sim.NodeID(i+1), port) }
 		o.Line = func(env sim.Env, line string) {
 			lives[i].recordLine(r, line)
 			if bench != nil {

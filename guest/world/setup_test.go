@@ -25,14 +25,19 @@ func runSetup(t *testing.T, spec string) (r harness.Result, rebootedAt time.Dura
 	require.NoError(t, err)
 	p := s.Calm(1, nemesis.Event{At: time.Second, Until: 2 * time.Second, Fault: nemesis.Crash{Target: firstNode}})
 	p.Clients, p.Ops = 1, []nemesis.Op{{At: 2500 * time.Millisecond, Client: 1, Kind: "get", Key: "a"}}
+	return runWatchingStarts(s, p)
+}
+
+// runWatchingStarts runs a whole plan, and also returns when the first node's program last started.
+func runWatchingStarts(s *harness.Scenario, p nemesis.Plan) (r harness.Result, startedAt time.Duration) {
 	r = s.Run(p, harness.Options{Started: func(w *sim.World) {
 		w.Watch(func(s *sim.Step) {
 			if _, ok := s.Payload.(guest.Started); ok && s.Node == 1 {
-				rebootedAt = time.Duration(s.At)
+				startedAt = time.Duration(s.At)
 			}
 		})
 	}})
-	return r, rebootedAt
+	return r, startedAt
 }
 
 func TestThePlanBeginsWithSetupComplete(t *testing.T) {

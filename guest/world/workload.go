@@ -50,7 +50,7 @@ func (w *World) workloadArgs() []string {
 }
 
 // addWorkload returns the wait for its end.
-func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Options) harness.Progress {
+func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Options, loopback *loopbackLog) harness.Progress {
 	said, ended := "nothing", false
 	var panics panicLog
 	countContact := r.Situation(workloadConnects)
@@ -75,7 +75,7 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 				why, d = p.message, p.diagnosis()
 			}
 			r.Diagnose(d)
-			return fmt.Sprintf("it exited with code %d after printing: %s", end.Code, why)
+			return fmt.Sprintf("it exited with code %d after printing: %s%s", end.Code, why, loopback.explain())
 		})
 	})
 	return harness.Progress{

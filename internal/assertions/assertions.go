@@ -16,6 +16,9 @@ import (
 // localOutput is the variable by which the Antithesis SDK learns where to write its assertions.
 const localOutput = "ANTITHESIS_SDK_LOCAL_OUTPUT"
 
+// sdkLacksCgo is an assertion that the SDK itself fails on Linux without cgo. It is about Antithesis's platform, not about the program.
+const sdkLacksCgo = "Go application under test compiled with CGO enabled"
+
 // Hit is an assertion that a program has reached.
 type Hit struct {
 	Kind    string // such as Always or Unreachable
@@ -108,6 +111,9 @@ func decode(record string) (hit Hit, ok bool) {
 		return hit, false // versions, guidance, and what the SDK knows of before it is reached
 	}
 	a, at := said.Assertion, said.Assertion.Location
+	if a.Message == sdkLacksCgo && at.File == "" {
+		return hit, false
+	}
 	function := at.Function
 	if at.Class != "" {
 		function = path.Base(at.Class) + "." + function

@@ -4,12 +4,13 @@ import "github.com/seedbed-sim/seedbed/sim"
 
 const killTimer = "kill before sync"
 
-// KillBeforeSync has the current process of a node get SIGKILL when it next enters a call that syncs, unless Start comes first.
-func KillBeforeSync(env sim.Env) { env.SetTimer(sim.Timer{Name: killTimer}, 0) }
+// KillBeforeSync has the current process of a node get SIGKILL when it enters its nth call from now on that syncs, unless Start
+// comes first.
+func KillBeforeSync(env sim.Env, n int) { env.SetTimer(sim.Timer{Name: killTimer, Key: uint64(n)}, 0) }
 
-func (m *Machine) setKillBeforeSync(armed bool) {
+func (m *Machine) setKillBeforeSync(n uint64) {
 	if m.process != nil {
-		m.process.signals.killBeforeSync = armed
+		m.process.signals.killBeforeSync = n
 	}
 }
 
@@ -18,10 +19,14 @@ func withKillPoint(name string, h handler) handler {
 	switch name {
 	case "fsync", "fdatasync", "sync", "syncfs", "msync":
 		return func(c *call) (int64, error) {
-			if c.signals.killBeforeSync {
+			switch c.signals.killBeforeSync {
+			case 0:
+			case 1:
 				c.stopping, c.signalled = true, true
 				c.queueSignal(sigKill)
 				c.maybeDie()
+			default:
+				c.signals.killBeforeSync--
 			}
 			return h(c)
 		}

@@ -16,9 +16,10 @@ type Config struct {
 	TimeZones string                // a zip archive without compression, as the toolchain's lib/time/zoneinfo.zip; may be empty
 
 	// The following may be nil.
-	Contact     func(peer sim.NodeID) // the program has connected to another node, or has received a datagram from one
-	Unsupported func(call string)     // a call failed because the simulation lacks it
-	Receive     func(msg sim.Message) // a message has arrived that is no packet
+	Contact      func(peer sim.NodeID) // the program has connected to another node, or has received a datagram from one
+	LoopbackOnly func(port uint16)     // another node was turned away at a port that is bound to a loopback address
+	Unsupported  func(call string)     // a call failed because the simulation lacks it
+	Receive      func(msg sim.Message) // a message has arrived that is no packet
 }
 
 // Machine is the state that outlives a process: network stacks, files and the page cache.
@@ -90,9 +91,9 @@ func (m *Machine) receiveMail(mail sim.Mail) {
 		}
 	case timer.Name == startTimer:
 		m.stopping = false
-		m.setKillBeforeSync(false)
+		m.setKillBeforeSync(0)
 	case timer.Name == killTimer:
-		m.setKillBeforeSync(true)
+		m.setKillBeforeSync(timer.Key)
 	default:
 		m.fs.handleTimer(timer)
 	}

@@ -32,10 +32,12 @@ const loopbackCost = 10 * time.Microsecond
 func newNetwork(m *Machine) *network {
 	peers := slices.Compact(slices.Sorted(maps.Values(m.config.Hosts)))
 	peers = slices.DeleteFunc(peers, func(id sim.NodeID) bool { return id == m.ID() })
-	return &network{
+	n := &network{
 		machine: m, host: inet.Host{ID: m.ID(), Peers: peers},
 		tcp: tcp.New(m.Proc, tcp.Linux), udp: udp.New(m.Proc), unixNames: map[unixName]*unixSocket{},
 	}
+	n.tcp.LoopbackOnly, n.udp.LoopbackOnly = m.config.LoopbackOnly, m.config.LoopbackOnly
+	return n
 }
 
 // due is the time of Elapsed at which tick has work; false if there is none.

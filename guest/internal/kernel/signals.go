@@ -40,7 +40,7 @@ type signalState struct {
 	pending []int
 	fatal   int // the signal that the process is about to die of
 
-	killBeforeSync bool // see KillBeforeSync
+	killBeforeSync uint64 // counts down to the sync of KillBeforeSync; 0 if there is none
 }
 
 func (p *Process) queueSignal(number int) {

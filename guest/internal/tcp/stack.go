@@ -9,6 +9,7 @@ package tcp
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
@@ -20,6 +21,9 @@ const never = time.Duration(1<<63 - 1)
 
 // Stack is the TCP of one incarnation of a node.
 type Stack struct {
+	// LoopbackOnly, unless nil, is told of each dial from another node that is refused at a port with a listener on a loopback address.
+	LoopbackOnly func(port uint16)
+
 	p         *sim.Proc
 	timing    Timing
 	conns     map[key]*Conn
@@ -121,6 +125,10 @@ func (s *Stack) maybeAnswer(from sim.NodeID, m *packet) {
 	l := s.findListener(inet.Addr{IP: m.route.to, Port: m.port}, remote)
 	switch {
 	case l == nil:
+		onLoopback := func(l *Listener) bool { return l.local.IP.IsLoopback() }
+		if s.LoopbackOnly != nil && from != s.p.ID() && slices.ContainsFunc(s.listeners[m.port], onLoopback) {
+			s.LoopbackOnly(m.port)
+		}
 		s.refuse(from, m)
 	case l.isFull(): // the dialler retries
 	default:

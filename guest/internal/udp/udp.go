@@ -25,6 +25,9 @@ const (
 
 // Stack is the UDP of one incarnation of a node.
 type Stack struct {
+	// LoopbackOnly, unless nil, is told of each datagram from another node that is dropped at a port with a socket on a loopback address.
+	LoopbackOnly func(port uint16)
+
 	p       *sim.Proc
 	ports   *inet.Ports
 	sockets map[uint16][]*Socket // in the order in which they were bound
@@ -84,7 +87,17 @@ func (s *Stack) deliver(from sim.NodeID, m *Datagram) {
 		}
 	} else if k := s.findSocket(m.To, m.From); k != nil {
 		k.enqueue(m)
-	} else if m.wantsRefusal {
+	} else {
+		s.refuse(from, m)
+	}
+}
+
+func (s *Stack) refuse(from sim.NodeID, m *Datagram) {
+	onLoopback := func(k *Socket) bool { return k.Local.IP.IsLoopback() }
+	if s.LoopbackOnly != nil && from != s.p.ID() && slices.ContainsFunc(s.sockets[m.To.Port], onLoopback) {
+		s.LoopbackOnly(m.To.Port)
+	}
+	if m.wantsRefusal {
 		s.send(from, &refusal{m.From, m.To})
 	}
 }

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"log"
 	"math/rand/v2"
@@ -53,8 +54,35 @@ func main() {
 				}
 			}
 		case "listen":
-			if _, err := net.Listen("tcp", value); err != nil {
+			l, err := net.Listen("tcp", value)
+			if err != nil {
 				log.Fatal(err)
+			}
+			defer l.Close() // or else the collector may close it
+		case "listen-udp":
+			conn, err := net.ListenPacket("udp", value)
+			if err != nil {
+				log.Fatal(err)
+			}
+			go conn.ReadFrom(make([]byte, 16))
+		case "hold": // a connection for 3 s, and then write to it
+			time.Sleep(time.Second)
+			conn, err := net.Dial("tcp", value)
+			if err != nil {
+				log.Fatal(err)
+			}
+			time.Sleep(3 * time.Second)
+			conn.Write([]byte("goodbye"))
+			defer conn.Close()
+		case "read":
+			readOneByte(value)
+		case "reach":
+			for _, err := net.Dial("tcp", value); err != nil; _, err = net.Dial("tcp", value) {
+				time.Sleep(500 * time.Millisecond)
+			}
+		case "send":
+			if conn, err := net.Dial("udp", value); err == nil {
+				conn.Write([]byte("hello"))
 			}
 		case "dial":
 			for range 20 {
@@ -76,6 +104,22 @@ func panicAtRandomDepth(depth int) {
 		panic(fmt.Sprintf("unlucky letters %c%c", 'a'+rand.IntN(26), 'a'+rand.IntN(26)))
 	}
 	panicAtRandomDepth(depth - 1)
+}
+
+// readOneByte waits for data on the first connection, for as long as that takes.
+func readOneByte(address string) {
+	config := net.ListenConfig{KeepAlive: -1}
+	l, err := config.Listen(context.Background(), "tcp", address)
+	if err != nil {
+		log.Fatal(err)
+	}
+	conn, err := l.Accept()
+	if err == nil {
+		_, err = conn.Read(make([]byte, 1))
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
 }
 
 func gossip(peer string) {
