@@ -72,7 +72,10 @@ func (s *udpSocket) connect(_ *call, name []byte) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	source, err := s.prepareSend(s.bound.IP, &to)
+	if err := s.maybeAutobind(); err != nil {
+		return 0, err
+	}
+	source, err := s.routeDatagram(s.bound.IP, &to)
 	if err != nil {
 		return 0, err
 	}
@@ -82,11 +85,8 @@ func (s *udpSocket) connect(_ *call, name []byte) (int64, error) {
 	return 0, nil
 }
 
-// prepareSend gives the socket a port, resolves a wildcard destination, and returns the source address.
-func (s *udpSocket) prepareSend(bound inet.IP, to *inet.Addr) (source inet.IP, err error) {
-	if err := s.maybeAutobind(); err != nil {
-		return source, err
-	}
+// routeDatagram resolves a wildcard destination, and returns the source address.
+func (s *udpSocket) routeDatagram(bound inet.IP, to *inet.Addr) (source inet.IP, err error) {
 	if source, to.IP, err = s.route(bound, to.IP); err == nil && to.IP.IsBroadcast() && !s.isSet(optionBroadcast) {
 		err = linux.EACCES
 	}
@@ -115,6 +115,9 @@ func (s *udpSocket) peerName(b []byte) ([]byte, error) {
 func (s *udpSocket) write(b []byte) (int, error) { return s.send(&message{data: b}) }
 
 func (s *udpSocket) send(m *message) (n int, err error) {
+	if err := s.maybeAutobind(); err != nil {
+		return 0, err
+	}
 	to := s.inner.Remote
 	switch {
 	case len(m.data) > 1<<16-1:
@@ -133,10 +136,10 @@ func (s *udpSocket) send(m *message) (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if source, err = s.prepareSend(source, &to); err != nil {
+	if source, err = s.routeDatagram(source, &to); err != nil {
 		return 0, err
 	}
-	if s.writeClosed {
+	if s.writeClosed && !s.inner.HasError() {
 		return 0, linux.EPIPE
 	}
 	if err := s.transmit(source, to, m.data); err != nil {

@@ -227,3 +227,13 @@ func TestTCPProxyAndBlockingWrite(t *testing.T) {
 	}
 	wantValue(t, bytes.Equal(got, sent), true)
 }
+
+func TestTCPInfoHasTheState(t *testing.T) {
+	const established, finWait2, closeWait = 1, 5, 8
+	state := func(s *sock) int { return s.get(syscall.IPPROTO_TCP, syscall.TCP_INFO) & 0xff }
+	a, b := newTCPPair(t)
+	wantValue(t, state(a), established)
+	wantResult(t, syscall.Shutdown(a.fd, syscall.SHUT_WR), nil)
+	time.Sleep(300 * time.Millisecond) // the acknowledgement may be delayed
+	wantValue(t, [2]int{state(a), state(b)}, [2]int{finWait2, closeWait})
+}
