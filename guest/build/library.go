@@ -36,7 +36,8 @@ func (a aside) String() string { return "func " + a.name + strings.TrimPrefix(a.
 
 // linuxPackages are the packages of the standard library that differ between systems, and stand above the runtime.
 var linuxPackages = strings.Fields(`archive/tar crypto/internal/sysrand crypto/x509 internal/fuzz internal/poll
-	internal/runtime/syscall/linux internal/syscall/unix internal/sysinfo net net/http os os/exec runtime/pprof syscall testing time`)
+	internal/runtime/syscall/linux internal/syscall/unix internal/sysinfo internal/testenv net net/http net/internal/socktest os os/exec
+	runtime/pprof syscall testing time`)
 
 // overlayLibrary turns the standard library into Linux's, on a runtime whose system calls go to the node.
 func (p *preparation) overlayLibrary(o *overlay) error {
@@ -52,7 +53,7 @@ func (p *preparation) overlayLibrary(o *overlay) error {
 	}
 	for _, pkg := range linuxPackages {
 		dir := p.releaseFile(pkg)
-		s, err := p.selectFiles(dir, production, false)
+		s, err := p.selectFiles(dir, production, p.tests && dir == p.dirOfTests)
 		if err != nil {
 			return &ReleaseError{Release: p.release, Missing: "package " + pkg}
 		}
