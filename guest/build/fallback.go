@@ -81,7 +81,7 @@ func (p *preparation) chooseFirstPort(l *listed) error {
 	switch {
 	case slices.Contains(keepWebAssembly, l.path()):
 		_, err = p.descend(l, len(targets)-1)
-	case s.assembly && !hasAdditions(l) || len(l.GoFiles)+len(s.tests) == 0:
+	case s.assembly && !hasAdditions(l) && !dropsAssembly(l) || len(l.GoFiles)+len(s.tests) == 0:
 		_, err = p.descend(l, 1)
 	}
 	return err
@@ -109,7 +109,7 @@ func (p *preparation) fallBack(failed []*listed) (changed bool, err error) {
 	tryNext := func(l *listed) bool {
 		port := p.ports[l.Dir]
 		// An error in the user's own code is most likely a mistake, which another target must not hide.
-		if port == nil || err != nil || l.isOwn() && port.rung == 0 && !port.assembly && len(onServer(l).CgoFiles) == 0 {
+		if port == nil || err != nil || dropsAssembly(l) || l.isOwn() && port.rung == 0 && !port.assembly && len(onServer(l).CgoFiles) == 0 {
 			return false
 		}
 		if !moved[l.Dir] {
@@ -156,6 +156,8 @@ func (p *preparation) listDeviations() (list []Obstacle) {
 		case port == nil || l.isTests() || slices.Contains(keepWebAssembly, l.path()):
 		case port.rung > 0:
 			why = port.why
+		case dropsAssembly(l) && port.assembly:
+			why = "is built without its assembly, which only other assembly calls"
 		case hasAdditions(l) && !port.assembly:
 			why = "is built with a file replaced, since it starts another program"
 		case len(l.IgnoredGoFiles) > 0 && len(onServer(l).CgoFiles) > 0:

@@ -107,6 +107,11 @@ func (o *overlay) applyPort(l *listed, port *port, to string) error {
 		}
 		o.putFile(filepath.Join(to, f.Name()), text)
 	}
+	if port.assembly && dropsAssembly(l) {
+		if err := o.stubAssembly(port.selection, l.Dir, to); err != nil {
+			return err
+		}
+	}
 	return o.applySelection(port.selection, l.Dir, to, l.trimmedDir())
 }
 

@@ -25,13 +25,15 @@ func TestEachPackageGetsTheClosestTarget(t *testing.T) {
 	program, err := guest.Open(built.File, "")
 	require.NoError(t, err)
 	defer program.Close()
-	assert.Equal(t, "replaced linux:/src/example.com/lib/system/system_linux_amd64.go:14 purego portable interpreter stub", runMachine(program, 1)[0])
+	assert.Equal(t, "replaced linux:/src/example.com/lib/system/system_linux_amd64.go:14 purego portable interpreter stub "+
+		"amd64:seedbed: Wrapper is assembly, which cannot run on a node", runMachine(program, 1)[0])
 	deviations := map[string]string{}
 	for _, d := range built.Deviations {
 		deviations[filepath.Base(d.Package)] = d.Why
 	}
 	assert.Equal(t, map[string]string{
 		"tagged":   "is built without its assembly",
+		"libc":     "is built without its assembly, which only other assembly calls",
 		"assembly": "is built from its portable files, not those for amd64",
 		"front":    "is built from its portable files, not those for amd64",
 		"stubborn": "is built from its files for WebAssembly, not those for Linux",
