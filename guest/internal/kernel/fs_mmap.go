@@ -214,15 +214,31 @@ func (c *call) chooseMappedFile(m *mapping) error {
 func (s *addressSpace) mapAnywhere(m *mapping, length int64) (int64, error) {
 	r, ok := s.find(length)
 	if !ok && m.file != nil {
-		// Databases map gigabytes in advance of a small file. The range is new, so that no other memory has the claimed end's address.
-		m.claimed = length
-		size := max(m.file.Size()-m.offset, 0)
-		r, ok = s.grow(roundUp(size + max(s.room()-size, 0)/4))
+		m.claimed = length // databases map gigabytes in advance of a small file
+		r, ok = s.findPart(length, max(m.file.Size()-m.offset, 0))
 	}
 	if !ok {
 		return 0, linux.ENOMEM
 	}
 	return s.mapAt(m, r)
+}
+
+// findPart returns a free range for a mapping whose length does not fit: the file's size, and a quarter of the remaining memory to
+// grow in. The end of the length lies beyond the limit, so that no other memory has its address.
+func (s *addressSpace) findPart(length, size int64) (volume.Extent, bool) {
+	limit := int64(s.process.memory.Limit())
+	var largest volume.Extent
+	available := s.room()
+	for _, r := range intersect(s.free, volume.Extent{Off: max(roundUp(limit)-length+linux.PageSize, 0), End: limit}) {
+		if available += r.End - r.Off; r.End-r.Off > largest.End-largest.Off {
+			largest = r
+		}
+	}
+	share := func(of int64) int64 { return roundUp(size + max(of-size, 0)/4) }
+	if reused := min(share(available), largest.End-largest.Off); reused > 0 && reused >= share(s.room()) {
+		return volume.Extent{Off: largest.Off, End: largest.Off + reused}, true
+	}
+	return s.grow(share(s.room()))
 }
 
 // mapAt maps m, which has no file if it is anonymous, to a free range.

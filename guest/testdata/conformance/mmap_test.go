@@ -57,6 +57,20 @@ func TestMappingMayBeFarLongerThanItsFile(t *testing.T) {
 	s.equal(other[0], 1)
 }
 
+func TestLongMappingsAreMadeAgainAndAgain(t *testing.T) {
+	s := enterScratch(t)
+	s.put("f", "abc")
+	fd := s.open("f", syscall.O_RDWR)
+	for round := range byte(100) {
+		first, err := syscall.Mmap(fd, 0, 1<<30, syscall.PROT_READ, syscall.MAP_SHARED)
+		s.ok(err)
+		second, err := syscall.Mmap(fd, 0, 1<<30, syscall.PROT_READ, syscall.MAP_SHARED)
+		s.ok(err, errorOf(syscall.Pwrite(fd, []byte{round}, 1<<20)))
+		s.equal([]byte{first[1<<20], second[1<<20]}, []byte{round, round})
+		s.ok(syscall.Munmap(first), syscall.Munmap(second))
+	}
+}
+
 func TestMappingIsUnmappedInPart(t *testing.T) {
 	s := enterScratch(t)
 	page := os.Getpagesize()
