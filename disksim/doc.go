@@ -13,6 +13,10 @@
 // A disk is a sim.FileSystem as well, for programs that expect one. A handle of Follow stands for a file, whatever happens to
 // its name. A file without a name takes no part of Config.Capacity.
 //
+// A Linux guest mounts the disk as a volume, through an interface that is internal to seedbed. Its files keep their paths as names, but
+// can have several, and attributes. Holes then take no part of Config.Capacity, a write to a full disk may be short, and a sync covers
+// the names that ext4 or POSIX guarantees and no more.
+//
 // # What a crash leaves
 //
 // First every mutation that had not left the node is undone: it never happened. Of the rest, what a completed sync

@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"time"
 
@@ -23,13 +24,15 @@ type mapping struct {
 	// claimed is the length that the program asked for, if that is more than the process has room for. The rest lies beyond the end of
 	// the file, where Linux allows no access either. It is 0 for other mappings.
 	claimed int64
+	// sparse is set if the rest lies in the file after all, but in a hole at its end. Logs are mapped so, and fill it in order.
+	// An access far into the hole cannot be detected, so such a mapping is reported as unsupported, though it is granted.
+	sparse bool
 
 	shared   bool
 	writable bool    // now or earlier
 	clean    []*page // of a shared, writable mapping: the file's pages as it last saw them; nil stands for zeros
 
-	failed        bool // the file's last sync failed, so the disk may take back what it shows
-	overcommitted bool // pages were written back to a full disk since the last sync
+	failed bool // the file's last sync failed, so the disk may take back what it shows
 }
 
 type page [linux.PageSize]byte
@@ -124,25 +127,42 @@ func (s *addressSpace) writeBackAll() {
 	}
 }
 
+// maybeWriteBack writes back all mappings once in writeBackPeriod. A small file with several is written back each time, since another
+// goroutine may be waiting to see a store through a second mapping.
 func (s *addressSpace) maybeWriteBack() {
-	if len(s.mappings) > 0 && s.process.Elapsed() >= s.wroteBack+writeBackPeriod {
-		s.wroteBack = s.process.Elapsed()
-		s.writeBackAll()
-		return
-	}
-	// Another goroutine may be waiting to see a store through a second mapping. Only small files are cheap enough to compare this often.
 	const small = 64 * linux.PageSize
+	due := len(s.mappings) > 0 && s.process.Elapsed() >= s.wroteBack+writeBackPeriod
+	if due {
+		s.wroteBack = s.process.Elapsed()
+	}
 	for _, m := range s.mappings {
 		isAlias := func(other *mapping) bool { return other != m && other.file.Node == m.file.Node }
-		if m.clean != nil && m.file.Size() <= small && slices.ContainsFunc(s.mappings, isAlias) {
-			s.writeBackMapping(m, vfs.WholeFile)
+		if due || m.clean != nil && m.file.Size() <= small && slices.ContainsFunc(s.mappings, isAlias) {
+			_ = s.writePages(m, vfs.WholeFile, volume.WriteNothing) // the pages stay dirty
 		}
 	}
 }
 
+// writeBackMapping exceeds the disk's capacity if it must: the stores are about to be read, or their memory is about to go.
 func (s *addressSpace) writeBackMapping(m *mapping, e volume.Extent) {
+	_ = s.writePages(m, e, volume.Overcommit) // it cannot fail
+}
+
+// writeBackToSync is writeBack for a sync. Linux kills a program that stores to a hole on a full disk. Here the page stays dirty, and
+// the sync fails with ENOSPC.
+func (s *addressSpace) writeBackToSync(n *vfs.Node) (err error) {
+	for _, m := range s.mappings {
+		if m.file.Node == n {
+			err = cmp.Or(s.writePages(m, vfs.WholeFile, volume.WriteNothing), err)
+		}
+	}
+	return err
+}
+
+// writePages writes the dirty pages in a range of the file. It fails only for lack of space: a sync reports other errors by itself.
+func (s *addressSpace) writePages(m *mapping, e volume.Extent, whenFull volume.WhenFull) (full error) {
 	if m.clean == nil {
-		return
+		return nil
 	}
 	_, size := m.overlap(volume.Extent{End: m.file.Size()})
 	from, to := m.overlap(e)
@@ -152,10 +172,9 @@ func (s *addressSpace) writeBackMapping(m *mapping, e volume.Extent) {
 		if bytes.Equal(now, was) {
 			continue
 		}
-		// Linux kills a program that stores to a hole on a full disk. Here the store is kept, and the next sync fails.
-		if _, err := m.file.WriteAt(now, m.offset+at, volume.WriteNothing); errnoOf(err) == linux.ENOSPC {
-			m.overcommitted = true
-			_, _ = m.file.WriteAt(now, m.offset+at, volume.Overcommit) // a sync reports other errors
+		if _, err := m.file.WriteAt(now, m.offset+at, whenFull); errnoOf(err) == linux.ENOSPC {
+			full = err
+			continue
 		}
 		for _, other := range s.mappings {
 			if other != m && other.file.Node == m.file.Node {
@@ -164,6 +183,10 @@ func (s *addressSpace) writeBackMapping(m *mapping, e volume.Extent) {
 		}
 		m.noteClean(now, at)
 	}
+	if m.sparse {
+		s.checkRoom(m)
+	}
+	return full
 }
 
 // showStores copies the bytes of a page that another mapping has changed. It keeps this one's own stores to the page.
@@ -187,6 +210,7 @@ func (s *addressSpace) showWrite(n *vfs.Node, data []byte, off int64) {
 			continue
 		}
 		s.checkRoom(m)
+		s.process.maybeDie()
 		if from, to := m.overlap(volume.Extent{Off: off, End: off + int64(len(data))}); from < to && m.followsFile() {
 			copy(m.memory[from:to], data[m.offset+from-off:])
 			m.noteClean(m.memory[from:to], from)
@@ -199,6 +223,7 @@ func (s *addressSpace) showZeros(n *vfs.Node, e volume.Extent) {
 	for _, m := range s.mappings {
 		if m.file.Node == n {
 			s.checkRoom(m)
+			s.process.maybeDie()
 			from, to := m.overlap(e)
 			clearTouched(m.memory[from:to])
 			m.noteClean(m.memory[from:to], from)
@@ -206,14 +231,29 @@ func (s *addressSpace) showZeros(n *vfs.Node, e volume.Extent) {
 	}
 }
 
-// checkRoom ends the process, as one that is out of memory, if a file has outgrown the part of its mapping that exists.
+// checkRoom sends the process SIGKILL, as one that is out of memory, if a file has outgrown the part of its mapping that exists.
 func (s *addressSpace) checkRoom(m *mapping) {
-	const killed = 9
-	if m.claimed > 0 && m.file.Size() > m.offset+int64(len(m.memory)) {
-		if report := s.process.config.Unsupported; report != nil {
-			report("mmap(file larger than memory)")
-		}
-		panic(&Exit{Code: 128 + killed, Signal: killed})
+	if m.claimed > 0 && m.needed() > int64(len(m.memory)) {
+		s.reportShortMapping()
+		s.process.queueSignal(sigKill)
+	}
+}
+
+// needed returns how much memory a mapping with a claimed length must have.
+func (m *mapping) needed() int64 {
+	const margin = 16 << 20 // for stores that have not been written back
+	end := m.file.Size()
+	if extents := m.file.Extents(); m.sparse && len(extents) == 0 {
+		end = min(end, margin)
+	} else if m.sparse {
+		end = min(end, extents[len(extents)-1].End+margin)
+	}
+	return max(end-m.offset, 0)
+}
+
+func (s *addressSpace) reportShortMapping() {
+	if report := s.process.config.Unsupported; report != nil {
+		report("mmap(file larger than memory)")
 	}
 }
 
@@ -244,14 +284,4 @@ func (s *addressSpace) reloadFailed() {
 			m.startTracking()
 		}
 	}
-}
-
-// takeOvercommitted reports, once, whether pages of a file were written back to a full disk.
-func (s *addressSpace) takeOvercommitted(n *vfs.Node) (some bool) {
-	for _, m := range s.mappings {
-		if m.file.Node == n {
-			some, m.overcommitted = some || m.overcommitted, false
-		}
-	}
-	return some
 }

@@ -211,11 +211,19 @@ func (c *call) chooseMappedFile(m *mapping) error {
 	return nil
 }
 
+// sparseSpare is how far the data may grow under a sparse mapping. Each write-back compares all of it.
+const sparseSpare = 48 << 20
+
 func (s *addressSpace) mapAnywhere(m *mapping, length int64) (int64, error) {
 	r, ok := s.find(length)
 	if !ok && m.file != nil {
 		m.claimed = length // databases map gigabytes in advance of a small file
-		r, ok = s.findPart(length, max(m.file.Size()-m.offset, 0))
+		r, ok = s.findPart(length, m.needed(), length)
+		if !ok {
+			s.reportShortMapping()
+			m.sparse = true
+			r, ok = s.findPart(length, m.needed(), sparseSpare)
+		}
 	}
 	if !ok {
 		return 0, linux.ENOMEM
@@ -224,8 +232,8 @@ func (s *addressSpace) mapAnywhere(m *mapping, length int64) (int64, error) {
 }
 
 // findPart returns a free range for a mapping whose length does not fit: the file's size, and a quarter of the remaining memory to
-// grow in. The end of the length lies beyond the limit, so that no other memory has its address.
-func (s *addressSpace) findPart(length, size int64) (volume.Extent, bool) {
+// grow in, up to mostSpare. The end of the length lies beyond the limit, so that no other memory has its address.
+func (s *addressSpace) findPart(length, size, mostSpare int64) (volume.Extent, bool) {
 	limit := int64(s.process.memory.Limit())
 	var largest volume.Extent
 	available := s.room()
@@ -234,7 +242,7 @@ func (s *addressSpace) findPart(length, size int64) (volume.Extent, bool) {
 			largest = r
 		}
 	}
-	share := func(of int64) int64 { return roundUp(size + max(of-size, 0)/4) }
+	share := func(of int64) int64 { return roundUp(size + min(max(of-size, 0)/4, mostSpare)) }
 	if reused := min(share(available), largest.End-largest.Off); reused > 0 && reused >= share(s.room()) {
 		return volume.Extent{Off: largest.Off, End: largest.Off + reused}, true
 	}
@@ -333,8 +341,14 @@ func syncMemory(c *call) (int64, error) {
 	}
 	var handles []*vfs.Handle
 	for _, m := range c.files.maps.overlapping(r) {
-		c.files.maps.writeBackMapping(m, volume.Extent{Off: m.offset + r.Off - m.address, End: m.offset + r.End - m.address})
-		if flags&linux.MS_SYNC != 0 && m.shared && !slices.Contains(handles, &m.file.Handle) {
+		err := c.files.maps.writePages(m, volume.Extent{Off: m.offset + r.Off - m.address, End: m.offset + r.End - m.address}, volume.WriteNothing)
+		if flags&linux.MS_SYNC == 0 {
+			continue
+		}
+		if err != nil {
+			return 0, err
+		}
+		if m.shared && !slices.Contains(handles, &m.file.Handle) {
 			handles = append(handles, &m.file.Handle)
 		}
 	}

@@ -68,7 +68,9 @@ func (c *call) syncDescriptor(dataOnly bool) (int64, error) {
 	case !f.IsRegular() && !f.IsDir() || f.Mount.Kind == vfs.Virtual:
 		return 0, linux.EINVAL
 	}
-	c.files.maps.writeBack(f.Node, vfs.WholeFile)
+	if err := c.files.maps.writeBackToSync(f.Node); err != nil {
+		return 0, err
+	}
 	return c.syncFiles(0, dataOnly, &f.Handle)
 }
 
@@ -82,13 +84,9 @@ func (c *call) syncFiles(result int64, dataOnly bool, handles ...*vfs.Handle) (i
 	}
 	h, rest := handles[0], handles[1:]
 	s := c.startSync(h.Node, func(done sim.Timer) { h.StartSync(h.SyncScope(dataOnly), done) })
-	overcommitted := c.files.maps.takeOvercommitted(h.Node)
 	return c.await(s.isDone, func(c *call) (int64, error) {
-		switch {
-		case s.err != nil:
+		if s.err != nil {
 			return 0, s.err
-		case overcommitted:
-			return 0, linux.ENOSPC
 		}
 		return c.syncFiles(result, dataOnly, rest...)
 	})

@@ -71,6 +71,16 @@ func TestLongMappingsAreMadeAgainAndAgain(t *testing.T) {
 	}
 }
 
+func TestLogIsAppendedThroughAHugeSparseMapping(t *testing.T) {
+	s := enterScratch(t)
+	fd := s.open("f", syscall.O_CREAT|syscall.O_RDWR)
+	s.ok(syscall.Ftruncate(fd, 2<<30))
+	b := s.mmap(fd, 0, 2<<30, readAndWrite, syscall.MAP_SHARED)
+	copy(b, "entry")
+	s.ok(callOnMemory(syscall.SYS_MSYNC, b, syscall.MS_SYNC), syscall.Ftruncate(fd, 5))
+	s.equal(s.text("f"), "entry")
+}
+
 func TestMappingIsUnmappedInPart(t *testing.T) {
 	s := enterScratch(t)
 	page := os.Getpagesize()
