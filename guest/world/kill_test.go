@@ -181,3 +181,22 @@ func TestAProgramKilledInAFailingSyncWaitsForTheBoot(t *testing.T) {
 	assert.Equal(t, int64(1), r.Contents.Get("programs ended"))
 	assert.Equal(t, 2500*time.Millisecond, startedAt)
 }
+
+// openReadMostlyStore has few writes and one key, so that a value that is served and then lost is nearly always noticed.
+func openReadMostlyStore(t *testing.T, spec string) *harness.Scenario {
+	s := openStore(t, spec)
+	s.Space.Keys = s.Space.Keys[:1]
+	for i := range s.Space.OpKinds {
+		s.Space.OpKinds[i].Weight = map[string]int{"put": 1, "get": 4}[s.Space.OpKinds[i].Kind]
+	}
+	return s
+}
+
+func TestDrawnKillsFindThatUnsyncedDataIsServed(t *testing.T) {
+	s := openReadMostlyStore(t, "args: -skip-start-sync")
+	s.Space.Faults = slices.DeleteFunc(s.Space.Faults, func(k nemesis.FaultKind) bool { return k.Kind != "kill" })
+	s.Space.Faults[0].Share = sim.Million
+	failed := findViolation(s, 1000) // about one seed in seventy
+	require.NotNil(t, failed)
+	assert.Contains(t, failed.Property, "linearizable")
+}
