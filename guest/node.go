@@ -92,6 +92,8 @@ type State struct {
 	Runs    bool
 	Said    string   // the latest line that the program printed
 	Listens []uint16 // at these ports
+	// Loopback are those of these ports that other nodes cannot reach, because they are bound to loopback addresses only.
+	Loopback []uint16
 	Ended
 }
 
@@ -100,5 +102,6 @@ func (n *node) Inspect() any {
 	if n.process == nil {
 		return State{Ended: n.end}
 	}
-	return State{Runs: true, Said: n.process.last, Listens: n.process.kernel.ListeningPorts()}
+	k := n.process.kernel
+	return State{Runs: true, Said: n.process.last, Listens: k.ListeningPorts(), Loopback: k.LoopbackPorts()}
 }

@@ -157,6 +157,9 @@ func (t *trial) writeReport(w io.Writer) {
 	if len(t.state.Listens) > 0 {
 		fmt.Fprintf(w, "  it listens on %s\n", strings.Trim(fmt.Sprint(t.state.Listens), "[]"))
 	}
+	for _, port := range t.state.Loopback {
+		fmt.Fprintf(w, "  port %d is bound to loopback, so clients and other nodes cannot reach it; to serve them, listen on :%[1]d\n", port)
+	}
 	if t.disk.Syncs > 0 {
 		fmt.Fprintf(w, "  it synced its files %d times\n", t.disk.Syncs)
 	}
