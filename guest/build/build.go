@@ -8,6 +8,7 @@
 package build
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -84,15 +85,22 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 	if p.tests {
 		command, mode = "test", []string{"-c", "-vet=off"}
 	}
+	h, err := p.replayHistory(ctx)
+	if err != nil {
+		return err
+	}
 	for {
 		flags, err := p.prepareFlags(ctx)
 		if err != nil {
 			return err
 		}
 		output := []string{"-o", file, p.path}
-		_, failure := p.forWebAssembly().runGo(ctx, command, slices.Concat(flags, p.ldflags, mode, output)...)
+		compiler, complaints := p.forWebAssembly(), new(bytes.Buffer)
+		compiler.stderr = complaints // errors that a fallback overcomes are not the user's
+		_, failure := compiler.runGo(ctx, command, slices.Concat(flags, p.ldflags, mode, output)...)
 		if failure == nil {
-			return p.appendTimeZones(file)
+			p.report(complaints)
+			return cmp.Or(p.refuseStubs(file), p.saveHistory(h), p.appendTimeZones(file))
 		}
 		if ctx.Err() != nil {
 			return failure
@@ -101,15 +109,32 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 		if err != nil {
 			return err
 		}
+		p.noteFailures(h, failed)
 		if again, err := p.fallBack(failed); err != nil || !again {
+			p.report(complaints)
 			return cmp.Or(err, p.explainFailures(failed), failure)
 		}
 	}
 }
 
+func (t *toolchain) report(said *bytes.Buffer) {
+	if t.stderr != nil {
+		_, _ = said.WriteTo(t.stderr)
+	}
+}
+
 // preemptibleLoops adds a check for preemption to every loop outside the standard library: WebAssembly has no signals that could
 // interrupt a goroutine that calls no function.
-var preemptibleLoops = []string{"-gcflags=all=-d=ssa/insert_resched_checks/on", "-gcflags=std="}
+const preemptibleLoops = "-d=ssa/insert_resched_checks/on"
+
+// compilerFlags relies on the go command's rule that the last matching pattern counts.
+func (p *preparation) compilerFlags() []string {
+	flags := []string{"-gcflags=all=" + preemptibleLoops}
+	for _, path := range p.listIncomplete() {
+		flags = append(flags, "-gcflags="+path+"="+preemptibleLoops+" -complete=false")
+	}
+	return append(flags, "-gcflags=std=")
+}
 
 // prepareFlags writes the overlay for the current ports, and returns the flags with which packages are compiled.
 func (p *preparation) prepareFlags(ctx context.Context) ([]string, error) {
@@ -124,7 +149,7 @@ func (p *preparation) prepareFlags(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	file, err := o.writeJSON(p.cache)
-	return slices.Concat(p.tagFlags(), preemptibleLoops, []string{"-trimpath", "-overlay=" + file}), err
+	return slices.Concat(p.tagFlags(), p.compilerFlags(), []string{"-trimpath", "-overlay=" + file}), err
 }
 
 // preparation is all that the go command needs to compile one program.

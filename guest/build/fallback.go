@@ -87,15 +87,18 @@ func (p *preparation) chooseFirstPort(l *listed) error {
 	return err
 }
 
-// descend gives a package the next target, from a rung on, that has other files and no assembly. It reports whether there is one.
-func (p *preparation) descend(l *listed, from int) (bool, error) {
+// descend gives a package the next target, from a rung on, that has other files, no assembly and none of some imports. It reports
+// whether there is one.
+func (p *preparation) descend(l *listed, from int, without ...string) (bool, error) {
 	port := p.ports[l.Dir]
 	for rung := from; rung < len(targets); rung++ {
 		s, err := p.selectFiles(l.Dir, &targets[rung], p.tests && l.Dir == p.dirOfTests)
 		if err != nil {
 			return false, err
 		}
-		if _, compiled := readImports(l.Dir, s.files); !s.assembly && len(compiled) > 0 && !slices.Equal(s.files, port.files) {
+		imports, compiled := readImports(l.Dir, s.files)
+		isUnwanted := slices.ContainsFunc(imports, func(i string) bool { return slices.Contains(without, i) })
+		if !s.assembly && len(compiled) > 0 && !slices.Equal(s.files, port.files) && !isUnwanted {
 			port.selection, port.rung = s, rung
 			return true, nil
 		}
@@ -103,41 +106,86 @@ func (p *preparation) descend(l *listed, from int) (bool, error) {
 	return false, nil
 }
 
-// fallBack gives other targets to packages that have failed to compile, or to their importers, and reports whether any has one.
-func (p *preparation) fallBack(failed []*listed) (changed bool, err error) {
-	moved := map[string]bool{}
-	tryNext := func(l *listed) bool {
-		port := p.ports[l.Dir]
-		// An error in the user's own code is most likely a mistake, which another target must not hide.
-		if port == nil || err != nil || dropsAssembly(l) || l.isOwn() && port.rung == 0 && !port.assembly && len(onServer(l).CgoFiles) == 0 {
-			return false
+// fallBack gives other targets to packages that have failed to compile. For one that has none, it looks for the nearest importers that
+// can do without it. It reports whether any package has moved.
+func (p *preparation) fallBack(failed []*listed) (bool, error) {
+	reachable := p.reachable()
+	moved := map[string]bool{}    // by directory
+	portable := map[string]bool{} // by module
+	var lost []*listed            // packages that no target can save
+	tryNext := func(l *listed, without ...string) error {
+		if moved[l.Dir] || slices.Contains(lost, l) {
+			return nil
 		}
-		if !moved[l.Dir] {
-			moved[l.Dir], err = p.descend(l, port.rung+1)
+		if p.mayDescend(l) {
+			if ok, err := p.descend(l, p.ports[l.Dir].rung+1, without...); ok || err != nil {
+				moved[l.Dir] = true
+				return err
+			}
 		}
-		return moved[l.Dir]
+		lost = append(lost, l)
+		return nil
 	}
 	for _, l := range failed {
-		if tryNext(l) {
-			changed = true
-			continue
+		if err := tryNext(l); err != nil {
+			return false, err
 		}
-		for _, importer := range p.reachable() {
-			if slices.Contains(importer.Imports, l.ImportPath) && importer.modulePath() == l.modulePath() && tryNext(importer) {
-				changed = true
+	}
+	for i := 0; i < len(lost); i++ {
+		for _, importer := range reachable {
+			if !slices.Contains(importer.Imports, lost[i].ImportPath) {
+				continue
+			}
+			if err := tryNext(importer, lost[i].path()); err != nil {
+				return false, err
+			}
+			if moved[importer.Dir] && p.ports[importer.Dir].rung == portableRung && !importer.isOwn() {
+				portable[importer.modulePath()] = true
 			}
 		}
 	}
-	return changed, err
+	return len(moved) > 0, p.makePortable(portable)
+}
+
+// makePortable gives all packages of some modules their portable files. It is for modules whose code for amd64 cannot be compiled as a
+// whole: the parts that can, such as a JIT's tables of machine code, are of no use without the rest.
+func (p *preparation) makePortable(modules map[string]bool) error {
+	for _, l := range p.packages {
+		if port := p.ports[l.Dir]; port == nil || !modules[l.modulePath()] || port.rung >= portableRung {
+			continue
+		}
+		s, err := p.selectFiles(l.Dir, &targets[portableRung], p.tests && l.Dir == p.dirOfTests)
+		if err != nil {
+			return err
+		}
+		if port := p.ports[l.Dir]; !s.assembly && len(s.files) > 0 && !slices.Equal(s.files, port.files) {
+			port.selection, port.rung = s, portableRung
+		}
+	}
+	return nil
+}
+
+// mayDescend is false for most of the user's own code: an error there is likely a mistake, which another target must not hide.
+func (p *preparation) mayDescend(l *listed) bool {
+	port := p.ports[l.Dir]
+	if port == nil || l.isTests() || dropsAssembly(l) {
+		return false
+	}
+	return !l.isOwn() || port.rung > 0 || port.assembly || len(onServer(l).CgoFiles) > 0
 }
 
 // reachable lists the packages that the program imports with the files that they have now.
-func (p *preparation) reachable() []*listed {
+func (p *preparation) reachable() []*listed { return p.reachableFrom(p.main) }
+
+func (p *preparation) reachableFrom(roots ...*listed) []*listed {
 	byPath := map[string]*listed{}
 	for _, l := range p.packages {
 		byPath[l.ImportPath] = l
 	}
-	list, seen := []*listed{p.main}, map[*listed]bool{p.main: true}
+	list, seen := slices.Clone(roots), map[*listed]bool{}
+	for _, l := range roots {
+		seen[l] = true
+	}
 	for i := 0; i < len(list); i++ {
 		for _, path := range list[i].Imports {
 			if l := byPath[path]; l != nil && !seen[l] {

@@ -107,8 +107,8 @@ func (o *overlay) applyPort(l *listed, port *port, to string) error {
 		}
 		o.putFile(filepath.Join(to, f.Name()), text)
 	}
-	if port.assembly && dropsAssembly(l) {
-		if err := o.stubAssembly(port.selection, l.Dir, to); err != nil {
+	if port.assembly && dropsAssembly(l) || port.wasmAssembly && to != l.Dir {
+		if err := o.stubAssembly(l, port.selection, to); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"go/build"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -76,7 +77,7 @@ func (p *preparation) listFailures(ctx context.Context, flags []string) (failed 
 		switch {
 		case isCompiler && l.Standard:
 			return nil, &ReleaseError{Release: p.release, Missing: "the declarations that seedbed needs in package " + l.ImportPath + ": " + firstOf(mistakes)}
-		case port == nil:
+		case port == nil, isCompiler && !sourcePosition.MatchString(mistakes): // a compiler that was killed says nothing of the files
 			continue
 		case isCompiler && port.assembly && strings.Contains(mistakes, "missing function body"):
 			why = "needs assembly"
@@ -97,6 +98,8 @@ func (p *preparation) listFailures(ctx context.Context, flags []string) (failed 
 	}
 	return failed, nil
 }
+
+var sourcePosition = regexp.MustCompile(`:\d+:`)
 
 // explainFailures returns the Obstacles of packages that have no target left, or nil if there are none.
 func (p *preparation) explainFailures(failed []*listed) error {

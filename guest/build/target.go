@@ -32,6 +32,8 @@ var targets = []target{
 	{os: "wasip1", arch: "wasm", why: "is built from its files for WebAssembly, not those for Linux"},
 }
 
+const portableRung = 2
+
 var (
 	production  = &targets[0]
 	webAssembly = &targets[len(targets)-1]
@@ -48,6 +50,9 @@ type selection struct {
 	revealed []string // those of both that the go command would leave out
 	hidden   []string // the go command would take them, but the target lacks them
 	assembly bool     // the target has functions in assembly, which cannot be compiled
+
+	wasmAssembly  bool // the target is WebAssembly, and has such functions
+	emptyAssembly bool // it has an assembly file without functions
 }
 
 func (s *selection) differs() bool { return len(s.revealed)+len(s.hidden) > 0 }
@@ -75,7 +80,7 @@ func (p *preparation) selectFiles(dir string, t *target, withTests bool) (*selec
 			s.hidden = append(s.hidden, name)
 		case !wanted:
 		case filepath.Ext(name) == ".s":
-			s.assembly = s.assembly || t != webAssembly && hasFunctions(filepath.Join(dir, name))
+			s.addAssembly(filepath.Join(dir, name))
 		case isTest:
 			s.tests = append(s.tests, name)
 		default:
@@ -86,6 +91,17 @@ func (p *preparation) selectFiles(dir string, t *target, withTests bool) (*selec
 		}
 	}
 	return s, nil
+}
+
+func (s *selection) addAssembly(file string) {
+	switch {
+	case !hasFunctions(file):
+		s.emptyAssembly = true
+	case s.target == webAssembly:
+		s.wasmAssembly = true
+	default:
+		s.assembly = true
+	}
 }
 
 func (p *preparation) newContext(t *target) *build.Context {
