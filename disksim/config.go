@@ -142,7 +142,11 @@ func (d *Disk) SlowBy(factor int64) { d.slow = factor }
 
 // Limit sets the capacity in bytes: a write that would grow the files beyond it fails with sim.ErrDiskFull and changes
 // nothing. 0 means no limit; Config.Capacity heals.
-func (d *Disk) Limit(bytes int64) { d.config.Capacity = bytes }
+func (d *Disk) Limit(bytes int64) {
+	if d.config.Capacity = bytes; d.unix != nil {
+		d.unix.overcommitted = 0
+	}
+}
 
 // Used is the sum of all file sizes in bytes, as the node sees them.
 func (d *Disk) Used() int64 { return d.used }

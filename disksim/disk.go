@@ -293,7 +293,7 @@ func (d *Disk) mutate(ino *inode, n int64) uint64 {
 
 // full reports whether a write is refused, because the files cannot grow by n bytes.
 func (d *Disk) full(n int64) bool {
-	full := n > 0 && d.config.Capacity > 0 && n > d.config.Capacity-d.used
+	full := n > 0 && d.config.Capacity > 0 && n > d.capacity()-d.used
 	if full {
 		d.stats.Refused++
 	}

@@ -10,9 +10,10 @@ import (
 
 // unixDisk is what a disk has in addition once it was mounted.
 type unixDisk struct {
-	root      *inode
-	unordered bool            // a crash decides about names directory by directory
-	installed map[string]bool // names of Install
+	root          *inode
+	unordered     bool            // a crash decides about names directory by directory
+	overcommitted int64           // bytes written beyond the capacity since it was set; they take no room from other writes
+	installed     map[string]bool // names of Install
 }
 
 // unixInode is what an inode has in addition once a volume has seen it.
@@ -90,7 +91,19 @@ func (m mount) Install(name, text string) volume.File {
 
 func (m mount) Installed(name string) bool { return m.disk.unix.installed[name] }
 
-func (m mount) Space() (used, capacity int64) { return m.disk.used, m.disk.config.Capacity }
+func (m mount) Space() (used, capacity int64) {
+	return m.disk.used, m.disk.capacity()
+}
+
+func (m mount) Refuses(bytes int64) bool { return m.disk.full(bytes) }
+
+// capacity is 0 if there is no limit.
+func (d *Disk) capacity() int64 {
+	if d.unix == nil {
+		return d.config.Capacity
+	}
+	return d.config.Capacity + d.unix.overcommitted
+}
 
 func (m mount) Bind(bindings []volume.Binding) error {
 	if err := m.checkWritable(); err != nil {
@@ -177,8 +190,12 @@ func (h *inodeHandle) Write(p []byte, off int64, whenFull volume.WhenFull) (int,
 	d, ino, u := h.disk, h.live, h.live.unix
 	target := volume.Extent{Off: off, End: off + int64(len(p))}
 	growth := int64(len(p)) - u.extents.Count(target)
-	if whenFull != volume.Overcommit && d.full(growth) {
-		target.End = u.extents.Reach(off, max(d.config.Capacity-d.used, 0))
+	if whenFull == volume.Overcommit {
+		if d.config.Capacity > 0 && growth > d.capacity()-d.used && ino.gone == 0 {
+			d.unix.overcommitted += growth
+		}
+	} else if d.full(growth) {
+		target.End = u.extents.Reach(off, max(d.capacity()-d.used, 0))
 		if whenFull == volume.WriteNothing || target.End == off {
 			return 0, sim.ErrDiskFull
 		}

@@ -29,6 +29,8 @@ type Volume interface {
 	Installed(name string) bool
 	// Space returns the bytes in use and the capacity, which is 0 if there is no limit.
 	Space() (used, capacity int64)
+	// Refuses reports whether there is no room for so many more bytes. The disk counts that as a refused write.
+	Refuses(bytes int64) bool
 }
 
 // Binding gives a name to a file, or frees the name if File is nil.
@@ -73,7 +75,7 @@ type WhenFull uint8
 const (
 	WritePart    WhenFull = iota // writes what fits, and fails only if nothing does
 	WriteNothing                 // fails
-	Overcommit                   // exceeds the capacity
+	Overcommit                   // writes all, and leaves the free space as it is
 )
 
 // Scope is the set of name changes that a sync makes durable.

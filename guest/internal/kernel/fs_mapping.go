@@ -2,7 +2,6 @@ package kernel
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"time"
 
@@ -138,31 +137,16 @@ func (s *addressSpace) maybeWriteBack() {
 	for _, m := range s.mappings {
 		isAlias := func(other *mapping) bool { return other != m && other.file.Node == m.file.Node }
 		if due || m.clean != nil && m.file.Size() <= small && slices.ContainsFunc(s.mappings, isAlias) {
-			_ = s.writePages(m, vfs.WholeFile, volume.WriteNothing) // the pages stay dirty
+			s.writeBackMapping(m, vfs.WholeFile)
 		}
 	}
 }
 
-// writeBackMapping exceeds the disk's capacity if it must: the stores are about to be read, or their memory is about to go.
+// writeBackMapping writes the dirty pages in a range of the file. A full disk takes them too: Linux would have killed the program at
+// the store, and never reports a lack of space later, so a program need not expect that.
 func (s *addressSpace) writeBackMapping(m *mapping, e volume.Extent) {
-	_ = s.writePages(m, e, volume.Overcommit) // it cannot fail
-}
-
-// writeBackToSync is writeBack for a sync. Linux kills a program that stores to a hole on a full disk. Here the page stays dirty, and
-// the sync fails with ENOSPC.
-func (s *addressSpace) writeBackToSync(n *vfs.Node) (err error) {
-	for _, m := range s.mappings {
-		if m.file.Node == n {
-			err = cmp.Or(s.writePages(m, vfs.WholeFile, volume.WriteNothing), err)
-		}
-	}
-	return err
-}
-
-// writePages writes the dirty pages in a range of the file. It fails only for lack of space: a sync reports other errors by itself.
-func (s *addressSpace) writePages(m *mapping, e volume.Extent, whenFull volume.WhenFull) (full error) {
 	if m.clean == nil {
-		return nil
+		return
 	}
 	_, size := m.overlap(volume.Extent{End: m.file.Size()})
 	from, to := m.overlap(e)
@@ -172,10 +156,7 @@ func (s *addressSpace) writePages(m *mapping, e volume.Extent, whenFull volume.W
 		if bytes.Equal(now, was) {
 			continue
 		}
-		if _, err := m.file.WriteAt(now, m.offset+at, whenFull); errnoOf(err) == linux.ENOSPC {
-			full = err
-			continue
-		}
+		_, _ = m.file.WriteAt(now, m.offset+at, volume.Overcommit) // a sync reports errors
 		for _, other := range s.mappings {
 			if other != m && other.file.Node == m.file.Node {
 				other.showStores(now, was, m.offset+at)
@@ -186,7 +167,6 @@ func (s *addressSpace) writePages(m *mapping, e volume.Extent, whenFull volume.W
 	if m.sparse {
 		s.checkRoom(m)
 	}
-	return full
 }
 
 // showStores copies the bytes of a page that another mapping has changed. It keeps this one's own stores to the page.

@@ -206,9 +206,17 @@ func (c *call) chooseMappedFile(m *mapping) error {
 		return nil
 	case !f.IsRegular() || f.Mount.Kind == vfs.Virtual:
 		return linux.ENODEV
+	case m.shared && m.writable && cannotFillHoles(f.Node):
+		return linux.ENOSPC
 	}
 	m.file = f
 	return nil
+}
+
+// cannotFillHoles reports whether a file is all holes, and the disk has no room for a page of it. On Linux the first store would raise
+// SIGBUS, which cannot be done here. The mapping fails instead, as the creation of the file might have just before.
+func cannotFillHoles(n *vfs.Node) bool {
+	return len(n.Extents()) == 0 && n.Mount.Refuses(min(n.Size(), linux.PageSize))
 }
 
 // sparseSpare is how far the data may grow under a sparse mapping. Each write-back compares all of it.
@@ -341,14 +349,8 @@ func syncMemory(c *call) (int64, error) {
 	}
 	var handles []*vfs.Handle
 	for _, m := range c.files.maps.overlapping(r) {
-		err := c.files.maps.writePages(m, volume.Extent{Off: m.offset + r.Off - m.address, End: m.offset + r.End - m.address}, volume.WriteNothing)
-		if flags&linux.MS_SYNC == 0 {
-			continue
-		}
-		if err != nil {
-			return 0, err
-		}
-		if m.shared && !slices.Contains(handles, &m.file.Handle) {
+		c.files.maps.writeBackMapping(m, volume.Extent{Off: m.offset + r.Off - m.address, End: m.offset + r.End - m.address})
+		if flags&linux.MS_SYNC != 0 && m.shared && !slices.Contains(handles, &m.file.Handle) {
 			handles = append(handles, &m.file.Handle)
 		}
 	}

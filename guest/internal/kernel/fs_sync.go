@@ -68,9 +68,7 @@ func (c *call) syncDescriptor(dataOnly bool) (int64, error) {
 	case !f.IsRegular() && !f.IsDir() || f.Mount.Kind == vfs.Virtual:
 		return 0, linux.EINVAL
 	}
-	if err := c.files.maps.writeBackToSync(f.Node); err != nil {
-		return 0, err
-	}
+	c.files.maps.writeBack(f.Node, vfs.WholeFile)
 	return c.syncFiles(0, dataOnly, &f.Handle)
 }
 

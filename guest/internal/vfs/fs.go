@@ -220,6 +220,9 @@ func (n *Node) Attach(name string, root *Node) {
 // Space returns the bytes in use and the capacity, which is 0 if there is no limit.
 func (m *Mount) Space() (used, capacity int64) { return m.volume.Space() }
 
+// Refuses reports whether there is no room for so many more bytes. The caller must then fail with ENOSPC.
+func (m *Mount) Refuses(bytes int64) bool { return m.volume.Refuses(bytes) }
+
 // Errno translates an error of the disk. io.EOF is none.
 func Errno(err error) error {
 	if err == nil || err == io.EOF { //nolint:errorlint // io.EOF is never wrapped

@@ -15,6 +15,7 @@ func (v *memoryVolume) Root() volume.File             { return &memoryFile{} }
 func (v *memoryVolume) Lookup(string) volume.File     { return nil }
 func (v *memoryVolume) Bind([]volume.Binding) error   { return nil }
 func (v *memoryVolume) Installed(string) bool         { return false }
+func (v *memoryVolume) Refuses(int64) bool            { return false }
 func (v *memoryVolume) Space() (used, capacity int64) { return 0, 0 }
 
 func (v *memoryVolume) NewFile() volume.File {

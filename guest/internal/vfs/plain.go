@@ -18,6 +18,7 @@ func newPlainVolume(disk sim.FileSystem) *plainVolume { return &plainVolume{disk
 func (v *plainVolume) Root() volume.File             { return v.newFile() }
 func (v *plainVolume) NewFile() volume.File          { return v.newFile() }
 func (v *plainVolume) Installed(string) bool         { return false }
+func (v *plainVolume) Refuses(int64) bool            { return false }
 func (v *plainVolume) Space() (used, capacity int64) { return 0, 0 }
 
 func (v *plainVolume) newFile() *plainFile {
