@@ -152,7 +152,7 @@ func TestRenameReportsLinuxsErrors(t *testing.T) {
 	s.fails(syscall.Rename("f", "x/"), syscall.ENOTDIR)
 	s.fails(syscall.Rename("f", "d/e"), syscall.EISDIR)
 	s.fails(syscall.Rename("f", strings.Repeat("n", 256)), syscall.ENAMETOOLONG)
-	s.fails(syscall.Rename("f", "/dev/shm/f"), syscall.EXDEV)
+	s.fails(syscall.Rename("f", "/proc/f"), syscall.EXDEV)
 	s.fails(syscall.Rmdir("d/e/.."), syscall.ENOTEMPTY)
 	s.fails(callOnPaths(sysRenameat2, "f", "d/f", noReplace), syscall.EEXIST)
 	s.fails(callOnPaths(sysRenameat2, "f", "none", exchange), syscall.ENOENT)
