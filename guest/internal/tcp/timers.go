@@ -56,6 +56,10 @@ func (c *Conn) retransmitTimeout() time.Duration {
 // sampleRTT caps a sample, because a longer one comes from a paused node. It would stretch later timeouts beyond the length of the
 // faults, which is the grace that liveness checks allow.
 func (t *timers) sampleRTT(rtt time.Duration) {
+	// A handler that is paused midway reads the clock as of its resumption. If the clock then freezes, that reading lies in the future.
+	if rtt < 0 {
+		return
+	}
 	rtt = min(rtt, time.Second)
 	if t.rtt == 0 {
 		t.rtt, t.rttVar = rtt, rtt/2
