@@ -565,7 +565,7 @@ func (f *file) Sync() error {
 		return f.reportFailure()
 	}
 	err := f.view.sync(syncing{ino: f.live, waited: true})
-	if err != nil {
+	if err != nil && f.live != nil { // a crash during the sync may have taken a new file
 		f.markFailuresReported()
 	}
 	return err
