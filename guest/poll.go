@@ -29,12 +29,7 @@ func (s subscription) timeout() time.Duration {
 }
 
 // canPoll returns the error of adding a descriptor to the runtime's poller.
-func canPoll(c call) uint32 {
-	if !c.kernel.CanPoll(int32(c.uint32Arg(0))) {
-		return uint32(linux.EPERM)
-	}
-	return 0
-}
+func canPoll(c call) uint32 { return uint32(c.kernel.Register(int32(c.uint32Arg(0)))) }
 
 // poll waits for a descriptor, the end of a blocked system call, or a timeout. The runtime ignores events of the clock, so there are none.
 func poll(c call) uint32 {

@@ -71,6 +71,7 @@ func release(f file) {
 type descriptor struct {
 	file        file
 	closeOnExec bool
+	registered  bool // with the back end's poller
 }
 
 // install gives a file the lowest free descriptor. On failure a new file is closed.
@@ -94,7 +95,7 @@ func (p *Process) installFrom(number int, f file, closeOnExec bool) (int64, erro
 	for len(p.descriptors) <= number {
 		p.descriptors = append(p.descriptors, descriptor{})
 	}
-	p.descriptors[number] = descriptor{f, closeOnExec}
+	p.descriptors[number] = descriptor{file: f, closeOnExec: closeOnExec}
 	return int64(number), nil
 }
 

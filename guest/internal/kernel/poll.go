@@ -8,10 +8,19 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
-// CanPoll reports whether a descriptor can be waited for. Regular files cannot: they are always ready.
-func (p *Process) CanPoll(number int32) bool {
-	f := p.lookUp(number)
-	return f != nil && f.canPoll()
+// Register adds a descriptor to the back end's poller until it is closed, with the errors of epoll. Regular files are always ready, and
+// cannot be waited for.
+func (p *Process) Register(number int32) linux.Errno {
+	switch f := p.lookUp(number); {
+	case f == nil:
+		return linux.EBADF
+	case !f.canPoll():
+		return linux.EPERM
+	case p.descriptors[number].registered:
+		return linux.EEXIST
+	}
+	p.descriptors[number].registered = true
+	return 0
 }
 
 // Poll returns the events of a descriptor.
