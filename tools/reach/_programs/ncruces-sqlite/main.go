@@ -7,11 +7,11 @@ import (
 )
 
 func main() {
-	db := must(sql.Open("sqlite3", "file:data.db?nolock=1"))
+	db := must(sql.Open("sqlite3", "file:data.db?_pragma=journal_mode(wal)"))
 	must(db.Exec("CREATE TABLE texts (text); INSERT INTO texts VALUES ('value')"))
 	var text string
 	check(db.QueryRow("SELECT text FROM texts").Scan(&text))
 	if text == "value" {
-		works("with nolock=1, a row is written and read")
+		works("in WAL mode, a row is written and read")
 	}
 }
