@@ -40,7 +40,7 @@ func TestAProgramFindsAMachine(t *testing.T) {
 		"map <nil> xabcx <nil>",
 		"map to write <nil> yz <nil> <nil>",
 		"error open nowhere: no such file or directory",
-		"name n1 <nil> [10.0.0.1] [127.0.0.1/8 10.0.0.1/8]",
+		"name n1 <nil> [10.0.0.1] [127.0.0.1/8 10.0.0.1/8 ::1/128]",
 		"listen [::]:7000 <nil>",
 		"again listen tcp :7000: bind: address already in use",
 		"echo hello from 10.0.0.1:7000 <nil> 10.0.0.1:7000",
