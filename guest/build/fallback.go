@@ -207,7 +207,7 @@ func (p *preparation) listDeviations() (list []Obstacle) {
 		case dropsAssembly(l) && port.assembly:
 			why = "is built without its assembly, which only other assembly calls"
 		case hasAdditions(l) && !port.assembly:
-			why = "is built with a file replaced, since it starts another program"
+			why = "is built with a function replaced, since it starts another program"
 		case len(l.IgnoredGoFiles) > 0 && len(onServer(l).CgoFiles) > 0:
 			why = "is built without cgo"
 		}

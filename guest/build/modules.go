@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// additions has files for the few packages that no target suits, in directories named by their import paths. A file replaces the
-// package's own of the same name. Functions in assembly are expected among them.
+// additions has files for the few packages that no target suits, in directories named by their import paths. They supply the
+// functions in assembly, or replace single functions as those of the library do, which suits every release of the package.
 //
 //go:embed _modules
 var additions embed.FS
@@ -101,11 +101,9 @@ func (o *overlay) redirectPackage(l *listed, port *port, to string, withSources 
 
 func (o *overlay) applyPort(l *listed, port *port, to string) error {
 	for _, f := range listAdditions(l) {
-		text, err := additions.ReadFile(path.Join("_modules", l.path(), f.Name()))
-		if err != nil {
+		if err := o.addToPackage(l, port, to, f.Name()); err != nil {
 			return err
 		}
-		o.putFile(filepath.Join(to, f.Name()), text)
 	}
 	if port.assembly && dropsAssembly(l) || port.wasmAssembly && to != l.Dir {
 		if err := o.stubAssembly(l, port.selection, to); err != nil {
@@ -113,6 +111,35 @@ func (o *overlay) applyPort(l *listed, port *port, to string) error {
 		}
 	}
 	return o.applySelection(port.selection, l.Dir, to, l.trimmedDir())
+}
+
+// addToPackage adds one of our files, unless this release or port of the package lacks a function that the file replaces.
+func (o *overlay) addToPackage(l *listed, port *port, to, name string) error {
+	text, err := additions.ReadFile(path.Join("_modules", l.path(), name))
+	if err != nil {
+		return err
+	}
+	asides := map[string][]aside{}
+	if err := readAsides(asides, name, text); err != nil {
+		return err
+	}
+	files := map[string][]byte{name: text}
+	for file, functions := range asides {
+		if !slices.Contains(port.files, file) {
+			return nil
+		}
+		source, err := os.ReadFile(filepath.Join(l.Dir, file))
+		if err != nil {
+			return err
+		}
+		if files[file], _, err = setAside(file, source, functions); files[file] == nil {
+			return err
+		}
+	}
+	for file, text := range files {
+		o.putFile(filepath.Join(to, file), text)
+	}
+	return nil
 }
 
 // trimmedDir is the name that -trimpath gives the package's directory.

@@ -33,20 +33,21 @@ func TestEachPackageGetsTheClosestTarget(t *testing.T) {
 	program, err := guest.Open(built.File, "")
 	require.NoError(t, err)
 	defer program.Close()
-	assert.Equal(t, "replaced linux:/src/example.com/lib/system/system_linux_amd64.go:14 purego portable interpreter stub unreached tableless pushed "+
+	assert.Equal(t, "replaced linux:/src/example.com/lib/system/system_linux_amd64.go:14 purego portable interpreter stub unreached tableless pushed eth0 "+
 		"amd64:seedbed: modernc.org/libc needs assembly for Wrapper", runMachine(program, 1)[0])
 	deviations := map[string]string{}
 	for _, d := range built.Deviations {
 		deviations[filepath.Base(d.Package)] = d.Why
 	}
 	assert.Equal(t, map[string]string{
-		"tagged":   "is built without its assembly",
-		"libc":     "is built without its assembly, which only other assembly calls",
-		"assembly": "is built from its portable files, not those for amd64",
-		"front":    "is built from its portable files, not those for amd64",
-		"tables":   "is built from its portable files, not those for amd64",
-		"partial":  "is built from its files for WebAssembly, not those for Linux",
-		"stubborn": "is built from its files for WebAssembly, not those for Linux",
+		"tagged":      "is built without its assembly",
+		"go-sockaddr": "is built with a function replaced, since it starts another program",
+		"libc":        "is built without its assembly, which only other assembly calls",
+		"assembly":    "is built from its portable files, not those for amd64",
+		"front":       "is built from its portable files, not those for amd64",
+		"tables":      "is built from its portable files, not those for amd64",
+		"partial":     "is built from its files for WebAssembly, not those for Linux",
+		"stubborn":    "is built from its files for WebAssembly, not those for Linux",
 	}, deviations)
 
 	again, err := build.Build(t.Context(), build.Options{Dir: app, Output: filepath.Join(t.TempDir(), "app.wasm")})
