@@ -52,7 +52,7 @@ func findFailingCaller(err error) string {
 	const call = 2 // after a title, and the call itself
 	_, trace, _ := strings.Cut(err.Error(), "wasm stack trace:")
 	if lines := strings.Split(trace, "\n"); len(lines) > call {
-		if name, _, ok := strings.Cut(strings.TrimSpace(lines[call]), "("); ok && !strings.Contains(name, "findRunnable") {
+		if name, _, ok := strings.Cut(strings.TrimSpace(lines[call]), "("); ok && name != ".runtime.exit" {
 			return strings.TrimPrefix(name, ".") + " ← "
 		}
 	}

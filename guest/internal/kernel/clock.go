@@ -14,6 +14,9 @@ const (
 	callCost     = 2 * time.Microsecond
 	bytesPerNano = 2                // copied to or from the kernel
 	mostLead     = time.Millisecond // of a process's clock over the simulation's
+
+	longestFrozenWork = 100 * time.Millisecond // of CPU time without waiting
+
 	// A timer of Go's fires no sooner than this on Linux, and programs count on it: some wait for a clock of milliseconds with a
 	// timer of nanoseconds.
 	shortestSleep = time.Millisecond
@@ -30,7 +33,10 @@ func (p *Process) Compute(d time.Duration) { p.charge(d) }
 
 func (p *Process) charge(d time.Duration) {
 	d = (d*time.Duration(p.speed) + 255) >> 8
-	p.cpu += d
+	// Computing does not move a frozen clock, or the process would soon have to wait for the thaw. One that spins does wait.
+	if p.cpu += d; p.ClockFrozen() && p.cpu-p.cpuAtWait < longestFrozenWork {
+		d = min(d, 1)
+	}
 	p.clock = p.Monotonic() + d
 }
 
@@ -67,7 +73,7 @@ func (p *Process) CatchUp() {
 func (p *Process) Wait(until time.Duration, ready func() bool) (idled bool) {
 	began := p.Elapsed()
 	if until > p.Monotonic() {
-		until = max(until, began+shortestSleep)
+		until, p.cpuAtWait = max(until, began+shortestSleep), p.cpu
 	}
 	for !ready() {
 		if until <= p.Monotonic() {

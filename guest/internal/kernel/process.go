@@ -48,6 +48,8 @@ type Process struct {
 	started time.Duration // likewise
 	cpu     time.Duration // charged so far
 
+	cpuAtWait time.Duration // when the process last had nothing to do
+
 	spare    *call     // saves an allocation for each call that does not block
 	transfer *transfer // likewise for each message of a socket
 	blocked  []*call   // in the order in which they blocked

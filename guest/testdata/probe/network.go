@@ -53,7 +53,7 @@ func askByDatagram(address string) {
 	c.SetReadDeadline(time.Now().Add(time.Second))
 	b := make([]byte, 64)
 	n, _, _, from, readErr := c.ReadMsgUDP(b, nil)
-	fmt.Println("asked", reason(errors.Join(err, readErr)), string(b[:n]), readErr != nil || from.String() == to.String())
+	fmt.Println("asked", reason(errors.Join(err, readErr)), string(b[:max(n, 0)]), readErr != nil || from.String() == to.String())
 }
 
 // sendSizes sends datagrams to itself, some larger than is read, or than there may be.
