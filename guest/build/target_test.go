@@ -33,7 +33,7 @@ func TestEachPackageGetsTheClosestTarget(t *testing.T) {
 	program, err := guest.Open(built.File, "")
 	require.NoError(t, err)
 	defer program.Close()
-	assert.Equal(t, "replaced linux:/src/example.com/lib/system/system_linux_amd64.go:14 purego portable interpreter stub unreached tableless pushed eth0 "+
+	assert.Equal(t, "replaced linux:/go/src/example.com/lib/system/system_linux_amd64.go:14 purego portable interpreter stub unreached tableless pushed eth0 "+
 		"amd64:seedbed: modernc.org/libc needs assembly for Wrapper", runMachine(program, 1)[0])
 	deviations := map[string]string{}
 	for _, d := range built.Deviations {

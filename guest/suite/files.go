@@ -13,7 +13,7 @@ import (
 const mostFiles = 1 << 30
 
 // Home is where the folder of a package is on its node.
-func Home(importPath string) string { return "/src/" + importPath }
+func Home(importPath string) string { return "/go/src/" + importPath }
 
 // Files reads what the tests of a package find on their node, by its path there: the package's folder with all below it, but for the Go
 // files of other packages, and each folder named testdata of its module.

@@ -50,9 +50,9 @@ func absoluteSource(file string) string {
 		}
 		for end := at; end < len(file); end++ {
 			if file[end] == '/' {
-				return "/src/" + file[:at] + file[end:]
+				return "/go/src/" + file[:at] + file[end:]
 			}
 		}
 	}
-	return "/src/" + file
+	return "/go/src/" + file
 }

@@ -10,7 +10,7 @@ import (
 //go:linkname atWake runtime.seedbedAtWake
 func atWake(renew func())
 
-// A node's goroutines run until they wait. On machines with several cores, others run at the same time, so what two of them do between
+// A time slice seldom ends between two locks. On machines with several cores, others run at the same time, so what two of them do between
 // taking a lock twice can mix. Tests are to show that, so a goroutine that takes a lock sometimes lets all others run before.
 
 // yields is after how many locks a goroutine does so, at the mean; 0 is never. Runs differ in it: some mistakes need a rare switch.
