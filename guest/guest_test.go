@@ -233,6 +233,11 @@ func TestAProgramThatComputesSaysSo(t *testing.T) {
 	assert.GreaterOrEqual(t, pulse.Beats()-before, uint64(4))
 }
 
+func TestOpenNamesTheCallerOfAMissingFunction(t *testing.T) {
+	_, err := compiled("linkname")()
+	require.ErrorContains(t, err, "cannot run: main.wake calls a function that is not in the program")
+}
+
 func TestAProgramRecovers(t *testing.T) {
 	said := try(t, 1, guest.Options{}, "recover forever").run(t, time.Second)
 	assert.Equal(t, []string{"runtime error: invalid memory address or nil pointer dereference", "and the rest is done"}, said)

@@ -84,6 +84,9 @@ func newImage(file []byte) (i *image, err error) {
 		case memorySection:
 			memory = initialMemory(wasm.Read(body))
 		case codeSection:
+			if caller := findUnresolvedCall(wasm.Read(body), i.imports); caller >= 0 {
+				return nil, &unresolvedError{i.functionNames()[caller]}
+			}
 			body = wasm.Improve(body, memory, breathe, i.globals-1)
 		case exportSection:
 			resume := slices.Index(i.functionNames(), resumePoint)
@@ -100,6 +103,28 @@ func newImage(file []byte) (i *image, err error) {
 		return nil, errors.New("it is not a Go program")
 	}
 	return i, nil
+}
+
+// unresolvedError names a function that calls one without a body.
+type unresolvedError struct{ caller string }
+
+func (e *unresolvedError) Error() string {
+	return e.caller + " calls a function that is not in the program, probably through a //go:linkname to a symbol that only Go's runtime " +
+		"for Linux has; replace that code in a file with the build tag seedbed"
+}
+
+// findUnresolvedCall returns the number of the first function in a code section that calls an undefined symbol, or -1. Go's linker gives
+// such a symbol the address 0, and so writes a negative index. Read without its sign, that is another function in a large program.
+func findUnresolvedCall(r *wasm.Reader, imports int) int {
+	const constant32, callFunction = 0x41, 0x10
+	index := imports - firstFunction
+	call := []byte{constant32, 0, callFunction, byte(index) | 0x80, byte(index>>7) & 0x7f}
+	for function := range r.Number() {
+		if bytes.Contains(r.Bytes(r.Number()), call) {
+			return function
+		}
+	}
+	return -1
 }
 
 // unchangedBytes is how much of a program's memory is as in its file, from the beginning on. Go puts what never changes before all variables:

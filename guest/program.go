@@ -36,6 +36,9 @@ func Open(file, cache string) (*Program, error) {
 		return nil, err
 	}
 	image, err := newImage(data)
+	if _, unresolved := errors.AsType[*unresolvedError](err); unresolved {
+		return nil, fmt.Errorf("%s cannot run: %w", file, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a guest program: %w; create one with seedbed build", file, err)
 	}
