@@ -15,12 +15,14 @@ type call struct {
 	*Process
 	number uint64
 	args   [6]uint64
-	thread uint64 // the back end's name for the caller
+	thread uint64       // the back end's name for the caller
+	used   *description // the latest file whose uses it has counted; nil once it has blocked
 
 	// While it is blocked:
 	ready    func() bool
 	deadline time.Duration
 	finish   handler
+	held     file // has a reference until finish returns; may be nil
 	timedOut bool // the file's timeout has expired, so the call must not block again
 }
 
@@ -32,7 +34,7 @@ type (
 var dispatch [linux.Calls]handler
 
 func init() {
-	tables := []handlers{descriptorCalls, pollCalls, processCalls, signalCalls, clockCalls, fileCalls, socketCalls}
+	tables := []handlers{descriptorCalls, pollCalls, processCalls, signalCalls, clockCalls, timerCalls, fileCalls, socketCalls}
 	for number := range dispatch {
 		for _, table := range tables {
 			if name := linux.CallName(uint64(number)); table[name] != nil {
@@ -82,6 +84,7 @@ func (c *call) runHandler(h handler) (result int64, blocked bool) {
 	result, err := h(c)
 	returned = true
 	if err == errBlocked { //nolint:errorlint // never wrapped
+		c.used = nil
 		return 0, true
 	}
 	if errno := errnoOf(err); errno != 0 {
@@ -172,15 +175,18 @@ func (c *call) string(i int) (string, error) {
 	return string(b[:end]), nil
 }
 
-// vectors returns the buffers of an array of struct iovec.
+// vectors returns the buffers of an array of struct iovec. Callers join them, and they may overlap, so their total is cut to the size
+// of the memory, as Linux cuts it to 2 GiB.
 func (c *call) vectors(address, count uint64) ([][]byte, error) {
 	const size, most = 16, 1024
 	if count > most {
 		return nil, linux.EINVAL
 	}
-	list := make([][]byte, 0, count)
+	list, room := make([][]byte, 0, count), c.memory.Size()
 	for v := range slices.Chunk(c.bytesAt(address, size*count), size) {
-		list = append(list, c.bytesAt(binary.LittleEndian.Uint64(v), binary.LittleEndian.Uint64(v[8:])))
+		b := c.bytesAt(binary.LittleEndian.Uint64(v), binary.LittleEndian.Uint64(v[8:]))
+		b = b[:min(uint64(len(b)), room)]
+		list, room = append(list, b), room-uint64(len(b))
 	}
 	return list, nil
 }

@@ -83,7 +83,7 @@ func (p *Process) Wait(until time.Duration, ready func() bool) (idled bool) {
 			p.net.tick() // a busy process still gets its loopback packets
 			continue
 		}
-		wake := until
+		wake := min(until, p.nextTimerExpiry())
 		for _, c := range p.blocked {
 			wake = min(wake, c.deadline)
 		}
@@ -182,7 +182,15 @@ func (c *call) deadlineOf(i int, unit time.Duration) (time.Duration, error) {
 	if c.args[i] == 0 {
 		return Never, nil
 	}
-	b := c.bytes(i, linux.TimespecSize)
+	d, err := decodeDuration(c.bytes(i, linux.TimespecSize), unit)
+	if err != nil || d == Never {
+		return d, err
+	}
+	return c.Monotonic() + d, nil
+}
+
+// decodeDuration decodes a struct timespec or timeval. Centuries become Never.
+func decodeDuration(b []byte, unit time.Duration) (time.Duration, error) {
 	seconds, fraction := time.Duration(binary.LittleEndian.Uint64(b)), time.Duration(binary.LittleEndian.Uint64(b[8:]))
 	switch {
 	case seconds < 0 || fraction < 0 || fraction >= time.Second/unit:
@@ -190,7 +198,7 @@ func (c *call) deadlineOf(i int, unit time.Duration) (time.Duration, error) {
 	case seconds >= Never/time.Second/2:
 		return Never, nil
 	}
-	return c.Monotonic() + seconds*time.Second + fraction*unit, nil
+	return seconds*time.Second + fraction*unit, nil
 }
 
 // deadlineOfMilliseconds returns when the timeout in argument i ends. A negative one never does.

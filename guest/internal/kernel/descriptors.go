@@ -131,7 +131,8 @@ func (c *call) file(i int) (file, error) {
 	if f == nil {
 		return nil, linux.EBADF
 	}
-	f.state().uses++
+	c.used = f.state()
+	c.used.uses++
 	return f, nil
 }
 
@@ -194,12 +195,23 @@ func readVectors(c *call) (int64, error) {
 // readFile reads into b, and from there into buffers, if there are any.
 func (c *call) readFile(f file, b []byte, buffers [][]byte) (int64, error) {
 	n, err := f.read(b)
+	c.maybeForgetUse(f, n, err)
 	if errnoOf(err) == linux.EAGAIN && c.mayBlock(f) {
 		return c.awaitEvents(f, linux.Readable, func(c *call) (int64, error) { return c.readFile(f, b, buffers) })
 	}
 	c.chargeCopy(n)
 	scatter(buffers, b[:n])
 	return int64(n), err
+}
+
+// maybeForgetUse keeps a read that found nothing from causing an edge: a loop that reads at each event would never wait again.
+func (c *call) maybeForgetUse(f file, n int, err error) {
+	s, isSocket := f.(socket)
+	atEnd := errnoOf(err) == 0 && (!isSocket || s.common().kind == linux.SOCK_STREAM) // an empty datagram is consumed
+	if n == 0 && (atEnd || errnoOf(err) == linux.EAGAIN) && c.used == f.state() {
+		c.used.uses--
+	}
+	c.used = nil // only the first read of a call counts
 }
 
 // awaitEvents blocks until a file has one of some events. As on Linux, closing the descriptor meanwhile does not end the call.
@@ -216,12 +228,12 @@ func (c *call) mayBlock(f file) bool { return !f.state().nonblocking() && !c.tim
 // awaitCondition keeps a file open, and blocks until ready is true or a timeout other than 0 has expired.
 func (c *call) awaitCondition(f file, timeout time.Duration, ready func() bool, retry handler) (int64, error) {
 	retain(f)
-	if c.ready, c.deadline = ready, Never; timeout > 0 {
+	if c.held, c.ready, c.deadline = f, ready, Never; timeout > 0 {
 		c.deadline = c.Monotonic() + timeout
 	}
 	c.finish = func(c *call) (int64, error) {
 		defer release(f)
-		c.timedOut = c.deadline <= c.Monotonic()
+		c.held, c.timedOut = nil, c.deadline <= c.Monotonic()
 		return retry(c)
 	}
 	return 0, errBlocked

@@ -79,7 +79,7 @@ func sendFile(c *call) (int64, error) {
 	}
 	n, err := c.cursor(from, 2).copyTo(to.write, c.args[3])
 	switch {
-	case errnoOf(err) == linux.EAGAIN && !to.state().nonblocking():
+	case errnoOf(err) == linux.EAGAIN && c.mayBlock(to):
 		return c.awaitEvents(to, linux.Writable, sendFile)
 	case err != nil:
 		return 0, err

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"strconv"
@@ -173,10 +174,11 @@ func joinTerminated(list []string) string {
 	return b.String()
 }
 
+const longestCommandName = 15
+
 func (p *Process) commandName() string {
-	const longest = 15
-	name := path.Base(p.files.executable)
-	return name[:min(len(name), longest)]
+	name := cmp.Or(p.settings.name, path.Base(p.files.executable))
+	return name[:min(len(name), longestCommandName)]
 }
 
 func (p *Process) idleTime() time.Duration { return max(p.Monotonic()-p.cpu, 0) }

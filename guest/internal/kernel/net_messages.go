@@ -155,6 +155,7 @@ func (t *transfer) receive(c *call) (int64, error) {
 	t.data, t.name, t.control = all[t.done:], t.source[:0], nil
 	n, err := t.socket.receive(&t.message)
 	t.data, t.done = all, t.done+n
+	c.maybeForgetUse(t.socket, n, err)
 	c.chargeCopy(n)
 	waitsForAll := t.flags&(linux.MSG_WAITALL|linux.MSG_PEEK) == linux.MSG_WAITALL && t.socket.common().kind == linux.SOCK_STREAM
 	switch incomplete := waitsForAll && n > 0 && t.done < len(all) && t.rights == nil || errnoOf(err) == linux.EAGAIN; {

@@ -174,6 +174,8 @@ func controlEpoll(c *call) (int64, error) {
 		return 0, linux.EPERM
 	case f == file(e) || operation < add || operation > modify:
 		return 0, linux.EINVAL
+	case operation == add && isWatching(f, e):
+		return 0, linux.ELOOP
 	case operation == add && i >= 0:
 		return 0, linux.EEXIST
 	case operation != add && i < 0:
@@ -187,6 +189,12 @@ func controlEpoll(c *call) (int64, error) {
 	events, data := linux.Events(binary.LittleEndian.Uint32(b)), binary.LittleEndian.Uint64(b[4:])
 	e.watches = append(e.watches, &watch{number: c.int32(2), file: f, events: events, data: data})
 	return 0, nil
+}
+
+// isWatching reports whether f is an epoll instance that watches target, directly or through others.
+func isWatching(f file, target *epoll) bool {
+	e, ok := f.(*epoll)
+	return ok && e.references > 0 && (e == target || slices.ContainsFunc(e.watches, func(w *watch) bool { return isWatching(w.file, target) }))
 }
 
 func waitForEpoll(c *call) (int64, error) {

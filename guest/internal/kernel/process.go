@@ -43,6 +43,8 @@ type Process struct {
 	limits      [resources]limit
 	files       *processFiles
 	signals     signalState
+	timers      []*timerFile
+	settings    settings
 
 	clock   time.Duration // a time of Elapsed, which may be ahead of the simulation's
 	started time.Duration // likewise
@@ -77,6 +79,12 @@ func (p *Process) Close() {
 	for number := range p.descriptors {
 		_ = p.closeDescriptor(int32(number)) // it may be free
 	}
+	for _, c := range p.blocked {
+		if c.held != nil {
+			release(c.held)
+		}
+	}
+	p.blocked = nil
 	p.net.closeFilesInFlight()
 	p.Machine.process = nil
 }
@@ -119,6 +127,7 @@ var processCalls = handlers{
 	"membarrier":        returnZero,
 	"wait4":             failWithoutChild,
 	"waitid":            failWithoutChild,
+	"prctl":             controlProcess,
 	"pidfd_open":        func(*call) (int64, error) { return 0, linux.ENOSYS }, // as before Linux 5.3; package os only probes it
 	"uname":             getUname,
 	"sysinfo":           getSysinfo,
@@ -148,6 +157,40 @@ func getAffinity(c *call) (int64, error) {
 	}
 	c.putUint64(2, 1)
 	return size, nil
+}
+
+// settings are the values of prctl. They can be read back, and restrict nothing.
+type settings struct {
+	undumpable      bool
+	noNewPrivileges int64
+	name            string // empty until it is set
+}
+
+func controlProcess(c *call) (int64, error) {
+	const getDumpable, setDumpable, setName, getName, setNoNewPrivileges, getNoNewPrivileges = 3, 4, 15, 16, 38, 39
+	switch s, option := &c.settings, c.int32(0); {
+	case option == setDumpable && c.args[1] > 1, option == setNoNewPrivileges && c.args[1] != 1:
+		return 0, linux.EINVAL
+	case option == setDumpable:
+		s.undumpable = c.args[1] == 0
+	case option == getDumpable && s.undumpable:
+	case option == getDumpable:
+		return 1, nil
+	case option == setNoNewPrivileges:
+		s.noNewPrivileges = 1
+	case option == getNoNewPrivileges:
+		return s.noNewPrivileges, nil
+	case option == setName:
+		name, err := c.string(1)
+		s.name = name
+		return 0, err
+	case option == getName:
+		b := c.bytes(1, longestCommandName+1)
+		clear(b[copy(b, c.commandName()):])
+	default:
+		return c.unsupported(fmt.Sprint("option ", option), linux.EINVAL)
+	}
+	return 0, nil
 }
 
 // kernelRelease is the version of Linux that a machine claims.

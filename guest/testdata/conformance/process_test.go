@@ -80,3 +80,17 @@ func TestStandardStreams(t *testing.T) {
 		}
 	}
 }
+
+func TestProcessSettingsCanBeReadBack(t *testing.T) {
+	runtime.LockOSThread() // on Linux the name is a thread's; this one ends with the test
+	name := [20]byte([]byte("a-rather-long-name\x00\x00"))
+	_, _, errno := syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_NAME, uintptr(unsafe.Pointer(&name)), 0)
+	wantErrno(t, "set the name", errno, 0)
+	syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_GET_NAME, uintptr(unsafe.Pointer(&name)), 0)
+	wantValue(t, string(name[:16]), "a-rather-long-n\x00")
+	for _, value := range []uintptr{0, 1} {
+		syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_DUMPABLE, value, 0)
+		dumpable, _, _ := syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_GET_DUMPABLE, 0, 0)
+		wantValue(t, dumpable, value)
+	}
+}
