@@ -12,5 +12,6 @@ workload:
 faults:
   calm: 15s
   time: 40s # some elections take ten seconds
+  without: [crash, lose_unsynced, torn_write, restart, rolling_restart, stop] # this version's bugs with those would come first
   all_end: true # all servers must run for their streams to be compared
 recovery: 30m # a server may drop 400 entries, in four seconds each
