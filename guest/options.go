@@ -16,7 +16,7 @@ type Options struct {
 	Env   []string              // NAME=value
 	Hosts map[string]sim.NodeID // names that the program finds in /etc/hosts, besides its own
 	Name  string                // of the machine; empty: that of the node
-	Files map[string]string     // that are there and cannot be changed, such as "etc/server.conf"
+	Files map[string]string     // that the node starts with, such as "etc/server.conf"; changes go to its disk
 
 	// Memory is how many bytes the program may use; 0 means MostMemory, and so does more.
 	Memory int64
