@@ -44,6 +44,7 @@ var rules = []rule{
 	{pkg: "internal/volume", ours: "sim", linted: true},
 	{pkg: "nemesis", ours: "netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
 	{pkg: "checkers", ours: "sim clock internal/collect", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
+	{pkg: "internal/consistency", ours: "checkers sim internal/collect", linted: true},
 	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf", others: "github.com/klauspost/compress"},
 	{pkg: "export", ours: "trace checkers sim clock internal/collect"}, // never a scenario
 	{pkg: "report", ours: "trace nemesis sim clock internal/collect"},
