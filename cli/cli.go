@@ -13,6 +13,7 @@
 //	     or a demonstration never showed its anomaly
 //	2    nothing can be said: wrong usage, a file that cannot be read or written, a run that hangs
 //	3    a determinism failure: one plan gave different runs, so that no verdict means anything
+//	4    verify saw no failure, but cannot tell whether the bug is fixed
 //	130  a sweep was interrupted, and had found nothing until then
 //
 // Note that "go run" turns each of them but 0 into 1: build the command where the code matters.
@@ -48,6 +49,7 @@ const (
 	exitViolated         = 1
 	exitMisused          = 2
 	exitNondeterministic = 3
+	exitInconclusive     = 4
 	exitInterrupted      = 130 // 128 + SIGINT, as shells have it
 )
 
@@ -140,7 +142,7 @@ it found a failure.`),
 	}
 	c.SetVersionTemplate("{{.Version}}\n")
 	c.SetHelpCommand(a.helpCommand())
-	c.AddCommand(a.listCommand(), a.planCommand(), a.runCommand(), a.sweepCommand(), a.mergeCommand(), a.shrinkCommand(), a.mutantsCommand(), a.traceCommand(), a.stateCommand(), a.checkCommand(), a.exportCommand(), a.explainCommand(), a.diffCommand(), a.viewCommand())
+	c.AddCommand(a.listCommand(), a.planCommand(), a.runCommand(), a.sweepCommand(), a.mergeCommand(), a.shrinkCommand(), a.verifyCommand(), a.mutantsCommand(), a.traceCommand(), a.stateCommand(), a.checkCommand(), a.exportCommand(), a.explainCommand(), a.diffCommand(), a.viewCommand())
 	if len(a.studies) > 0 {
 		c.AddCommand(a.studyCommand())
 	}
@@ -164,7 +166,7 @@ it found a failure.`),
 var tasks = []struct{ title, commands string }{
 	{"Get started", "init list try build"},
 	{"Find bugs", "sweep test check"},
-	{"Debug a failure", "run shrink explain diff plan trace view state export"},
+	{"Debug a failure", "run shrink verify explain diff plan trace view state export"},
 	{"Use many machines", "campaign worker merge"},
 	{"Measure", "mutants study"},
 	{"Other commands", ""}, // takes the rest

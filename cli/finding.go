@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -32,6 +33,8 @@ type finding struct {
 	Runs          int64       `json:"runs,omitempty"`  // with this signature; absent until the sweep is over
 	Seeds         []string    `json:"seeds,omitempty"` // of those, the smallest ones
 	Build         trace.Build `json:"build"`
+	Digest        string      `json:"digest,omitempty"` // of real programs: see harness.Scenario
+	Rate          *rateJSON   `json:"rate,omitempty"`   // absent until verify --record measures it
 	Commands      commands    `json:"commands"`
 
 	plan nemesis.Plan // in the file as "plan"
@@ -82,8 +85,28 @@ func readPlan(file string) (nemesis.Plan, *finding, error) {
 	case probe.Plan == nil:
 		return nemesis.Plan{}, nil, fmt.Errorf("%s: plan: missing from this finding", file)
 	}
-	f.plan, err = nemesis.ReadPlan(file+": plan", probe.Plan)
-	return f.plan, &f, err
+	if f.plan, err = nemesis.ReadPlan(file+": plan", probe.Plan); err != nil {
+		return nemesis.Plan{}, nil, err
+	}
+	if r := f.Rate; r != nil && (r.Schedules < 1 || r.Failed < 0 || r.Failed > r.Schedules || r.Jitter < 0) {
+		return nemesis.Plan{}, nil, fmt.Errorf("%s: rate: %d of %d schedules with a jitter of %v is impossible; remove the field",
+			file, r.Failed, r.Schedules, r.Jitter)
+	}
+	plan := f.plan
+	plan.Baseline = f.baseline()
+	return plan, &f, nil
+}
+
+// baseline is the finding's failure. A finding keeps it outside its plan, so that earlier releases can still read the file.
+func (f *finding) baseline() nemesis.Baseline {
+	if f.Verdict != checkers.Invalid.String() || f.Property == "" {
+		return nemesis.Baseline{}
+	}
+	b := nemesis.Baseline{Digest: f.Digest, Property: f.Property, Symptom: f.Symptom}
+	if f.Rate != nil {
+		b.Failed, b.Schedules, b.Jitter = f.Rate.Failed, f.Rate.Schedules, f.Rate.Jitter
+	}
+	return b
 }
 
 // worldOf returns the file that describes the real programs of a plan, or "" if it has none or cannot be read.
@@ -213,6 +236,9 @@ func (a *app) newFinding(r *harness.Result, base string) *finding {
 		Commands: commands{Seed: fmt.Sprintf("%s run %s --seed %d", a.again, cmdline.Quote(r.Scenario), r.Seed)},
 	}
 	f.plan.Build = harness.ThisBuild()
+	if s, err := a.registry.Find(r.Scenario); err == nil {
+		f.Digest = s.Digest
+	}
 	if base != "" {
 		f.Commands.Plan = fmt.Sprintf("%s run --plan %s", a.again, cmdline.Quote(base+".json"))
 	}

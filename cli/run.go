@@ -70,6 +70,7 @@ them. A plan from another build may produce a different run, so it gets a warnin
 		if err := r.run(); err != nil {
 			return err
 		}
+		r.suggestVerify()
 		if asJSON.value {
 			return a.printJSON(r.json())
 		}

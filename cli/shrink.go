@@ -14,6 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -71,6 +72,7 @@ type shrinker struct {
 	out     string
 
 	small       *harness.Shrunk
+	baseline    nemesis.Baseline // of the smallest plan
 	wall        time.Duration
 	interrupted bool
 }
@@ -100,8 +102,11 @@ func (s *shrinker) run() error {
 	if err != nil {
 		return err
 	}
-	plan := *s.small.Plan()
-	plan.Build = harness.ThisBuild()
+	plan, err := verify.Measure(ctx, s.scenario, &s.small.Failure.First, verify.Options{Workers: s.workers, Watchdog: dog})
+	if err != nil {
+		return err
+	}
+	s.baseline = plan.Baseline
 	data, err := plan.JSON()
 	if err != nil {
 		return err
@@ -155,6 +160,9 @@ func (s *shrinker) print() error {
 	if s.interrupted {
 		fmt.Fprintln(s.stdout, "  interrupted: this is the smallest plan so far")
 	}
+	if s.baseline.Schedules > 0 {
+		fmt.Fprintf(s.stdout, "  rate  %s\n", rateText(s.baseline))
+	}
 	fmt.Fprintf(s.stdout, "  kept  %s\n\n%s\n", s.out, s.scenario.Rename(*plan, plan.String()))
 	return s.small.Failure.Write(s.stdout, s.again())
 }
@@ -166,24 +174,25 @@ func (s *shrinker) again() string {
 
 // shrinkJSON is the smallest failure, and how it came about.
 type shrinkJSON struct {
-	Scenario      string   `json:"scenario"`
-	Seed          string   `json:"seed"` // of the plan that was shrunk
-	Property      string   `json:"property"`
-	Detail        string   `json:"detail"`
-	sizeJSON               // of the smallest plan
-	Before        sizeJSON `json:"before"`
-	Early         sizeJSON `json:"early"`  // of the smallest plan after the first hundred runs
-	Budget        int      `json:"budget"` // runs
-	Runs          int      `json:"runs"`
-	StructureRuns int      `json:"structure_runs"` // when it last had fewer faults, operations, nodes or clients
-	Seconds       float64  `json:"seconds"`        // by the wall clock
-	Interrupted   bool     `json:"interrupted"`
-	Deterministic bool     `json:"deterministic"`
-	Divergence    string   `json:"divergence,omitempty"`
-	File          string   `json:"file"` // the plan
-	Hash          string   `json:"hash"`
-	DeepHash      string   `json:"deep_hash"`
-	Again         string   `json:"again"`
+	Scenario      string    `json:"scenario"`
+	Seed          string    `json:"seed"` // of the plan that was shrunk
+	Property      string    `json:"property"`
+	Detail        string    `json:"detail"`
+	sizeJSON                // of the smallest plan
+	Before        sizeJSON  `json:"before"`
+	Early         sizeJSON  `json:"early"`          // of the smallest plan after the first hundred runs
+	Rate          *rateJSON `json:"rate,omitempty"` // of the smallest plan; absent after an interrupt
+	Budget        int       `json:"budget"`         // runs
+	Runs          int       `json:"runs"`
+	StructureRuns int       `json:"structure_runs"` // when it last had fewer faults, operations, nodes or clients
+	Seconds       float64   `json:"seconds"`        // by the wall clock
+	Interrupted   bool      `json:"interrupted"`
+	Deterministic bool      `json:"deterministic"`
+	Divergence    string    `json:"divergence,omitempty"`
+	File          string    `json:"file"` // the plan
+	Hash          string    `json:"hash"`
+	DeepHash      string    `json:"deep_hash"`
+	Again         string    `json:"again"`
 }
 
 type sizeJSON struct {
@@ -205,7 +214,7 @@ func (s *shrinker) json() shrinkJSON {
 		sizeJSON: sizeOf(&f.First), Before: sizeOf(s.small.First), Early: sizeOf(s.small.Early), Budget: s.budget, Runs: s.small.Runs,
 		StructureRuns: s.small.StructureRuns, Seconds: s.wall.Seconds(), Interrupted: s.interrupted,
 		Deterministic: f.Divergence == nil, File: s.out, Hash: hashText(f.First.Hash), DeepHash: hashText(f.Again.DeepHash),
-		Again: s.again(),
+		Again: s.again(), Rate: newRateJSON(s.baseline),
 	}
 	if f.Divergence != nil {
 		j.Divergence = f.Divergence.String()

@@ -30,6 +30,10 @@ func (s *Scenario) Warnings(p nemesis.Plan) []string {
 	if p.Build != "" && p.Build != ThisBuild() {
 		list = append(list, fmt.Sprintf("written by a different build (%s); this build (%s) may not reproduce the run", p.Build, ThisBuild()))
 	}
+	if was := p.Baseline.Digest; was != "" && was != s.Digest {
+		list = append(list, fmt.Sprintf("saved for another build of the program or its spec (%s; this one is %s), which has other schedules",
+			Printable(was), s.Digest))
+	}
 	if err := s.Space.Beyond(p); err != nil {
 		list = append(list, fmt.Sprintf("exceeds the scenario's fault tolerance, so a failure may not be a bug: %v", err))
 	}

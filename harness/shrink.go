@@ -53,6 +53,11 @@ func (s *Scenario) Shrink(ctx context.Context, first *Result, o ShrinkOptions) (
 	if first.Verdict != checkers.Invalid {
 		return nil, fmt.Errorf("nothing to shrink: %s seed=%d is %s", s.Name, first.Plan.Seed, first.Verdict)
 	}
+	if first.Plan.Baseline != (nemesis.Baseline{}) { // it does not hold for a smaller plan
+		bare := *first
+		bare.Plan.Baseline = nemesis.Baseline{}
+		first = &bare
+	}
 	t := &trials{
 		ctx: ctx, scenario: s, signature: first.Signature(), budget: cmp.Or(o.Runs, DefaultShrinkRuns),
 		workers: cmp.Or(o.Workers, runtime.GOMAXPROCS(0)), watchdog: o.Watchdog, progress: o.Progress,

@@ -101,6 +101,7 @@ func (p *Plan) fields(c *Codec) {
 		})
 		c.maybe("build", p.Build != "", func() { c.text(&p.Build) })
 		c.field("scenario", func() { c.text(&p.Scenario) })
+		c.maybe("baseline", p.Baseline != Baseline{}, func() { p.Baseline.fields(c) })
 		c.field("seed", func() { c.seed(&p.Seed) })
 		c.field("nodes", func() { integer(c, &p.Nodes, 1, MaxNodes) })
 		c.field("clients", func() { integer(c, &p.Clients, 0, MaxNodes) })

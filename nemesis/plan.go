@@ -43,6 +43,8 @@ type Plan struct {
 	Core   []sim.NodeID
 	Faults []Event // by At
 	Ops    []Op    // by At
+
+	Baseline Baseline // how the plan failed when it was saved; may be zero
 }
 
 // Event is one fault of a plan.

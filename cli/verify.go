@@ -1,0 +1,315 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/schedule"
+	"github.com/seedbed-sim/seedbed/internal/verify"
+	"github.com/seedbed-sim/seedbed/nemesis"
+)
+
+func (a *app) verifyCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "verify FILE [--schedules N] [--record] [--save FILE] [--scenario NAME] [--json]",
+		Short: "Check whether a saved failure is fixed, under many schedules.",
+		Long: `Run the faults and operations of a plan or finding under many schedules, and compare how often its failure (property
+and symptom) occurs now with how often it did. Any edit changes a real program's schedule, so one passing replay proves
+little. Each schedule has another root seed, and every second one also shifts the faults in time.
+
+The earlier rate is in the file: shrink measures it, and --record adds it. Record it before you fix the bug. If the plan's
+own schedule no longer fails, --record also replaces it by one that does. If the file names no failure, the first one that
+occurs is verified. Other failures are listed separately.
+
+Exit codes: 0 fixed, with at least 95% confidence, or saved as requested; 1 the failure or another one occurs; 2 a usage
+or I/O error; 3 the failure is not deterministic; 4 no failure occurs, but the earlier rate is unknown or too low to tell;
+130 interrupted before any failure.`,
+		Example: a.examples(
+			"verify findings/some-finding.json --record", "before the fix: measure the rate",
+			"verify findings/some-finding.json", "after the fix",
+			"verify small.json --save again.json", "keep a schedule that fails on this build"),
+	}
+	plan := newOption(c, "plan", "FILE", "the plan or finding; the same as the argument", path)
+	schedules := newOption(c, "schedules", "N", fmt.Sprintf("run this many other schedules (default: as the earlier rate requires, or else %d, and %d for a model)",
+		verify.ProgramSchedules, verify.ModelSchedules), number(1, 100_000))
+	jitter := newOption(c, "jitter", "D", fmt.Sprintf("change the time between faults by at most this much (default: as recorded, or else %v)",
+		schedule.DefaultJitter), jitterSpan)
+	match := newOption(c, "match", "REGEXP", "verify the first failure whose text matches, not the recorded one", expression)
+	scenario := newOption(c, "scenario", "NAME", "run the plan on this scenario or cluster spec instead of its own", path)
+	record := newFlag(c, "record", "write this build's identity, failure and rate into the file")
+	save := newOption(c, "save", "FILE", "save a schedule that fails on this build, with its rate, as a plan", path)
+	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
+	asJSON := newSwitch(c, "print JSON: one object")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if plan.given {
+			args = append(args, plan.value)
+		}
+		if len(args) != 1 || isFolder(args[0]) {
+			return errors.New("verify takes one file, a plan or a finding, such as findings/some-finding.json")
+		}
+		if err := exclude(c, "record", "save", "--record updates the file itself, and --save writes another"); err != nil {
+			return err
+		}
+		v := verifier{runner: &runner{app: a, file: args[0]}, record: record.value, out: save.value}
+		if err := v.open(scenario.value); err != nil {
+			return err
+		}
+		o := verify.Defaults(v.scenario, v.plan.Baseline)
+		if record.value && v.plan.Baseline.Schedules > 0 {
+			o.Schedules = v.plan.Baseline.Schedules // or else it would grow with each recording
+		}
+		o.Schedules, o.Match, o.Workers = cmp.Or(schedules.value, o.Schedules), match.value, workers.value
+		if jitter.given {
+			o.Jitter = jitter.value
+		}
+		if err := v.run(o); err != nil {
+			return err
+		}
+		if asJSON.value {
+			return a.printJSON(v.json())
+		}
+		v.print()
+		return nil
+	}
+	return c
+}
+
+func jitterSpan(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 {
+		return 0, fmt.Errorf("%q is not a duration; use a number with a unit, such as 20ms, or 0 for none", text)
+	}
+	return d, nil
+}
+
+// verifier is one run of the verify command.
+type verifier struct {
+	*runner // of the plan to verify
+	record  bool
+	out     string // --save
+
+	report      *verify.Report
+	saved       string // the file that was written, if any
+	interrupted bool
+}
+
+// open reads the plan. Unlike other commands, verify expects another build and does not warn of it.
+func (v *verifier) open(scenario string) (err error) {
+	if v.plan, v.finding, err = readPlan(v.file); err != nil {
+		return err
+	}
+	v.plan.Scenario = cmp.Or(scenario, v.plan.Scenario)
+	if err := writable("save", v.out, "plan", v.file); err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Dir(v.out)); err != nil {
+		return fmt.Errorf("--save: %w; name a file in an existing directory", err)
+	}
+	if err := v.findScenario(v.file); err != nil {
+		return err
+	}
+	bare := v.plan
+	bare.Build, bare.Baseline = "", nemesis.Baseline{}
+	for _, text := range v.scenario.Warnings(bare) {
+		fmt.Fprintf(v.stderr, "%s: warning: %s: %s\n", v.name, v.file, text)
+	}
+	return nil
+}
+
+func (v *verifier) run(o verify.Options) (err error) {
+	ctx, stop := interruptContext()
+	defer stop()
+	o.Watchdog, o.Progress = harness.ExitWatchdog(v.stderr), v.countRuns("schedules", 1+o.Schedules)
+	if v.report, err = verify.Run(ctx, v.scenario, v.plan, o); err != nil {
+		return err
+	}
+	v.interrupted = ctx.Err() != nil
+	switch r := v.report; {
+	case r.Example != nil && (v.record || v.out != "") && !v.interrupted:
+		return v.save()
+	case r.Example != nil || len(r.Others) > 0:
+		v.escalate(exitViolated)
+	case v.interrupted:
+		v.escalate(exitInterrupted)
+	case r.Verdict() == verify.CannotTell:
+		v.escalate(exitInconclusive)
+	}
+	return nil
+}
+
+// countRuns returns a function that reports the progress of slow work now and then.
+func (a *app) countRuns(noun string, total int) func(runs int) {
+	start := time.Now()
+	last := start
+	return func(runs int) {
+		if now := time.Now(); now.Sub(last) >= lineEvery {
+			last = now
+			fmt.Fprintf(a.stderr, "%s: %d of %d %s\n", now.Sub(start).Round(time.Second), runs, total, noun)
+		}
+	}
+}
+
+// save writes a failing schedule with its baseline, once a replay has confirmed it.
+func (v *verifier) save() error {
+	failure, err := v.scenario.Confirm(v.report.Example)
+	if err != nil {
+		return err
+	}
+	if failure.Divergence != nil {
+		fmt.Fprintf(v.stderr, "%s: the failure is not deterministic: %s\n", v.name, failure.Divergence)
+		v.escalate(exitNondeterministic)
+		return nil
+	}
+	flag, file, encode := "save", v.out, v.report.Plan().JSON
+	if v.record {
+		flag, file = "record", v.file
+		if v.finding != nil {
+			encode = v.renewFinding(failure).encode
+		}
+	}
+	data, err := encode()
+	if err != nil {
+		return err
+	}
+	v.saved = file
+	return writeFile(flag, file, func(w io.Writer) error { _, err := w.Write(data); return err })
+}
+
+// renewFinding returns the finding with this build's rate. If the run is no longer the same, the sweep's counts and trace do not
+// describe it, and are dropped.
+func (v *verifier) renewFinding(failure *harness.Failure) *finding {
+	f, now := v.finding, v.report.Now
+	if run := failure.Again; f.Hash != hashText(run.Hash) || f.Scenario != run.Scenario {
+		run.Plan.Baseline = nemesis.Baseline{}
+		f = v.newFinding(&run, "")
+		line := fmt.Sprintf("%s run --plan %s", v.again, cmdline.Quote(v.file))
+		f.Commands = commands{Seed: line, Plan: line} // no seed draws this plan
+	}
+	f.Digest, f.Rate = now.Digest, newRateJSON(now)
+	return f
+}
+
+func (v *verifier) print() {
+	r := v.report
+	line := func(label, format string, args ...any) {
+		fmt.Fprintf(v.stdout, "  %-8s %s\n", label, harness.Printable(fmt.Sprintf(format, args...)))
+	}
+	fmt.Fprintf(v.stdout, "%s  %s\n", v.scenario.Name, planSize(&v.plan))
+	if r.Now.Property != "" {
+		line("failure", "%s", nemesis.Baseline{Property: r.Now.Property, Symptom: r.Now.Symptom})
+	}
+	line("before", "%s", rateText(r.Before))
+	own := "does not fail this way"
+	if r.OwnFails {
+		own = "fails"
+	}
+	line("now", "%s; the plan's own schedule %s", rateText(r.Now), own)
+	for _, o := range r.Others {
+		line("other", "%s: %s", plural(o.Runs, "schedule"), o.First.Signature())
+	}
+	if v.interrupted {
+		line("stopped", "by an interrupt")
+	}
+	switch {
+	case v.saved != "":
+		line("saved", "%s", v.saved)
+	case v.record || v.out != "":
+		line("saved", "nothing")
+	case r.Example != nil && !r.OwnFails:
+		line("next", "add --save FILE to keep a schedule that fails on this build")
+	case r.Example == nil && len(r.Others) > 0:
+		line("next", "add --match REGEXP --save FILE to keep a schedule with another failure")
+	}
+	fmt.Fprintf(v.stdout, "%s: %s\n", r.Verdict(), r.Reason())
+}
+
+// rateText is "12 of 50 schedules (24%), build 0a1b2c3d4e5f".
+func rateText(b nemesis.Baseline) string {
+	text := "rate unknown"
+	if b.Schedules > 0 {
+		text = fmt.Sprintf("%d of %s (%.3g%%)", b.Failed, plural(b.Schedules, "schedule"), 100*float64(b.Failed)/float64(b.Schedules))
+	}
+	if b.Digest != "" {
+		text += ", build " + b.Digest
+	}
+	return text
+}
+
+// suggestVerify follows the run of a real program's plan that was, or may have been, saved for another build.
+func (r *runner) suggestVerify() {
+	was, is := r.plan.Baseline.Digest, r.scenario.Digest
+	passed := r.result.Verdict == checkers.Valid && !r.result.Stopped
+	otherSeedbed := r.plan.Build != "" && r.plan.Build != harness.ThisBuild()
+	if r.file != "" && is != "" && (was != "" && was != is || passed && otherSeedbed) {
+		fmt.Fprintf(r.stderr, "%s: one run on another build does not show whether the bug is fixed; use: %s verify %s\n",
+			r.name, r.again, cmdline.Quote(r.file))
+	}
+}
+
+// rateJSON is how often a failure occurs under other schedules than its own.
+type rateJSON struct {
+	Failed    int           `json:"failed"`
+	Schedules int           `json:"schedules"`
+	Jitter    time.Duration `json:"jitter_ns"`
+}
+
+// newRateJSON is nil for a rate that was not measured.
+func newRateJSON(b nemesis.Baseline) *rateJSON {
+	if b.Schedules == 0 {
+		return nil
+	}
+	return &rateJSON{b.Failed, b.Schedules, b.Jitter}
+}
+
+type verifyJSON struct {
+	Scenario     string             `json:"scenario"`
+	Property     string             `json:"property"` // empty if the file names no failure and none occurred
+	Symptom      string             `json:"symptom,omitempty"`
+	Verdict      verify.Verdict     `json:"verdict"`
+	Reason       string             `json:"reason"`
+	Confidence   float64            `json:"confidence"` // that it is fixed
+	Before       *rateJSON          `json:"before"`     // null if unknown
+	Now          *rateJSON          `json:"now"`
+	DigestBefore string             `json:"digest_before,omitempty"`
+	Digest       string             `json:"digest,omitempty"`
+	OwnFails     bool               `json:"own_schedule_fails"`
+	Example      *resultJSON        `json:"example,omitempty"`
+	Others       []otherFailureJSON `json:"others"`
+	Saved        string             `json:"saved,omitempty"`
+	Interrupted  bool               `json:"interrupted"`
+}
+
+type otherFailureJSON struct {
+	Signature string `json:"signature"`
+	Schedules int    `json:"schedules"`
+	Seed      string `json:"seed"` // the root seed of the first
+	Detail    string `json:"detail"`
+}
+
+func (v *verifier) json() verifyJSON {
+	r := v.report
+	j := verifyJSON{
+		Scenario: v.scenario.Name, Property: r.Now.Property, Symptom: r.Now.Symptom, Verdict: r.Verdict(), Reason: r.Reason(),
+		Confidence: r.Confidence(), Before: newRateJSON(r.Before), Now: newRateJSON(r.Now), DigestBefore: r.Before.Digest,
+		Digest: r.Now.Digest, OwnFails: r.OwnFails, Others: []otherFailureJSON{}, Saved: v.saved, Interrupted: v.interrupted,
+	}
+	if r.Example != nil {
+		example := newResultJSON(r.Example)
+		j.Example = &example
+	}
+	for _, o := range r.Others {
+		j.Others = append(j.Others, otherFailureJSON{o.First.Signature(), o.Runs, strconv.FormatUint(o.First.Seed, 10), o.First.Detail})
+	}
+	return j
+}

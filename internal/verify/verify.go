@@ -1,0 +1,190 @@
+// Package verify decides whether a saved failure is fixed, by running its plan under many schedules and comparing the rate of
+// failure with the plan's baseline. It prints nothing: the command line and simtest do.
+package verify
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/schedule"
+	"github.com/seedbed-sim/seedbed/nemesis"
+)
+
+// Options say which schedules are run, and how.
+type Options struct {
+	Schedules int           // besides the plan's own
+	Jitter    time.Duration // see schedule.Family
+	// Match, if not nil, selects the failure in place of the plan's baseline: the first one whose text matches.
+	Match    *regexp.Regexp
+	Workers  int // 0 means one per core; the report does not depend on it
+	Watchdog *harness.Watchdog
+	Progress func(runs int) // may be nil
+}
+
+// The number of schedules in a first measurement. A run of a real program costs about a hundred times that of a model.
+const (
+	ProgramSchedules = 50
+	ModelSchedules   = 200
+)
+
+// Defaults returns the options that suit a plan. With a recorded rate they repeat its measurement, and take up to four times as many
+// schedules if a verdict with 99 % confidence needs them.
+func Defaults(s *harness.Scenario, b nemesis.Baseline) Options {
+	switch {
+	case b.Schedules > 0:
+		return Options{Schedules: min(max(Needed(b, 0.99), b.Schedules), 4*b.Schedules), Jitter: b.Jitter}
+	case s.Digest != "":
+		return Options{Schedules: ProgramSchedules, Jitter: schedule.DefaultJitter}
+	}
+	return Options{Schedules: ModelSchedules, Jitter: schedule.DefaultJitter}
+}
+
+// Report is the outcome of a plan under many schedules.
+type Report struct {
+	Before nemesis.Baseline // the plan's, unless it is of another failure than Options.Match selects
+	// Now is this build's baseline. Its property is empty if the plan records no failure and no run has failed.
+	Now      nemesis.Baseline
+	OwnFails bool            // the plan's own schedule has the failure
+	Example  *harness.Result // a run with the failure: the plan's own, or else preferably one with unmoved faults; may be nil
+	Others   []Other         // in order of first occurrence
+
+	cutShort int // schedules that ended in another failure, and so had no chance to show this one
+}
+
+// Other is a failure other than the one that is verified.
+type Other struct {
+	Runs  int // including the plan's own schedule
+	First *harness.Result
+}
+
+// Run runs a plan under its own schedule and under others. If ctx ends first, the report covers the schedules until then. The error
+// is that of a misconfigured scenario, or that of ctx if nothing was run.
+func Run(ctx context.Context, s *harness.Scenario, p nemesis.Plan, o Options) (*Report, error) {
+	family := schedule.Family{Seed: p.Seed, Purpose: "verify", Jitter: o.Jitter}
+	results := RunAll(ctx, 1+o.Schedules, o, func(i int) harness.Result {
+		if i == 0 {
+			return s.Watched(p, harness.Options{}, o.Watchdog)
+		}
+		other := family.Apply(&s.Space, p, i-1)
+		return s.Watched(other, harness.Options{}, o.Watchdog)
+	})
+	if len(results) == 0 {
+		return nil, ctx.Err()
+	}
+	for _, res := range results {
+		if res.Err != nil {
+			return nil, res.Err
+		}
+	}
+	r := &Report{Before: p.Baseline, Now: selectFailure(p.Baseline, o.Match, results)}
+	if r.Now.Property != r.Before.Property || r.Before.Symptom != "" && r.Now.Symptom != r.Before.Symptom {
+		r.Before = nemesis.Baseline{}
+	}
+	r.Now.Digest, r.Now.Schedules, r.Now.Jitter = s.Digest, len(results)-1, o.Jitter
+	exampleMoved := false
+	for i, res := range results {
+		switch moved := i > 0 && family.Jitters(i-1); {
+		case Matches(r.Now, res):
+			if r.Example == nil || exampleMoved && !moved {
+				r.Example, exampleMoved = res, moved
+			}
+			r.OwnFails = r.OwnFails || i == 0
+			r.Now.Failed += min(i, 1)
+		case res.Verdict != checkers.Valid:
+			r.addOther(res)
+			r.cutShort += min(i, 1)
+		}
+	}
+	return r, nil
+}
+
+// RunAll calls run for 0 to n-1 on the options' workers, and returns the results in order. If ctx ends, it returns a prefix.
+func RunAll(ctx context.Context, n int, o Options, run func(i int) harness.Result) []*harness.Result {
+	results := make([]*harness.Result, n)
+	var (
+		next  atomic.Int64
+		group sync.WaitGroup
+		mu    sync.Mutex
+		done  int
+	)
+	for range min(n, cmp.Or(o.Workers, runtime.GOMAXPROCS(0))) {
+		group.Go(func() {
+			for ctx.Err() == nil {
+				i := int(next.Add(1) - 1)
+				if i >= n {
+					return
+				}
+				res := run(i)
+				res.History, res.Checks = nil, nil // they would keep each run's whole state alive
+				mu.Lock()
+				results[i] = &res
+				if done++; o.Progress != nil {
+					o.Progress(done)
+				}
+				mu.Unlock()
+			}
+		})
+	}
+	group.Wait()
+	return results[:done]
+}
+
+// selectFailure returns the property and symptom to verify. Without a recorded failure, it is the first that occurs.
+func selectFailure(recorded nemesis.Baseline, match *regexp.Regexp, results []*harness.Result) nemesis.Baseline {
+	if match == nil && recorded.Property != "" {
+		return nemesis.Baseline{Property: recorded.Property, Symptom: recorded.Symptom}
+	}
+	for _, r := range results {
+		if r.Verdict == checkers.Invalid && (match == nil || match.MatchString(r.Property+": "+r.Detail+"\n"+r.Stack)) {
+			return nemesis.Baseline{Property: r.Property, Symptom: r.Symptom}
+		}
+	}
+	return nemesis.Baseline{}
+}
+
+// Matches reports whether a run has a baseline's failure. Earlier releases recorded no symptom, so an empty one matches any.
+func Matches(b nemesis.Baseline, r *harness.Result) bool {
+	return r.Verdict == checkers.Invalid && b.Property != "" && r.Property == b.Property && (b.Symptom == "" || r.Symptom == b.Symptom)
+}
+
+func (r *Report) addOther(res *harness.Result) {
+	i := slices.IndexFunc(r.Others, func(o Other) bool { return o.First.Signature() == res.Signature() })
+	if i < 0 {
+		i, r.Others = len(r.Others), append(r.Others, Other{First: res})
+	}
+	r.Others[i].Runs++
+}
+
+// Plan returns a schedule that fails on this build, with this build's baseline. Example must not be nil.
+func (r *Report) Plan() nemesis.Plan {
+	p := r.Example.Plan
+	p.Build, p.Baseline = harness.ThisBuild(), r.Now
+	return p
+}
+
+// Measure returns the plan of a failed run with its baseline, measured with the default schedules. Of the options it uses only
+// those that do not affect the result.
+func Measure(ctx context.Context, s *harness.Scenario, failed *harness.Result, o Options) (nemesis.Plan, error) {
+	p := failed.Plan
+	p.Build, p.Baseline = harness.ThisBuild(), nemesis.Baseline{Digest: s.Digest, Property: failed.Property, Symptom: failed.Symptom}
+	defaults := Defaults(s, p.Baseline)
+	o.Schedules, o.Jitter, o.Match = defaults.Schedules, defaults.Jitter, nil
+	r, err := Run(ctx, s, p, o)
+	switch {
+	case ctx.Err() != nil: // the failure is worth keeping without its rate
+	case err != nil:
+		return p, fmt.Errorf("measuring the rate of failure: %w", err)
+	default:
+		p.Baseline = r.Now
+	}
+	return p, nil
+}
