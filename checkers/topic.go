@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"math/bits"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/internal/topic"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -70,24 +70,14 @@ type Polled[R comparable] struct {
 
 // topicPartition is a partition.
 type topicPartition[P, R comparable] struct {
+	topic.Partition[R]
 	name      P
-	pages     []*topicPage[R]    // by number, those with something in them
-	at        map[R]uint64       // the first offset of each record
-	repeated  map[R][]uint64     // the offsets of those at many
 	repeats   map[R]bool         // records that may be at many offsets
 	aborted   map[R]bool         // records that are not to be seen
 	sent      map[uint64][]place // by producer: what was acknowledged, in the producer's order
 	committed map[string]uint64  // by group: the next offset to read
 	readers   []topicReader      // in order of their ids
-	low       uint64             // nothing below is retained
 	high      uint64             // 1 + the highest polled offset; 0: none
-}
-
-// topicPage is what is known of 64 offsets, a bit for each.
-type topicPage[R comparable] struct {
-	number                        uint64 // of the first offset, in 64s
-	known, acked, polled, removed uint64
-	records                       []R // of those known, in order
 }
 
 // topicReader is a consumer's position in a partition. Before from, nothing is demanded of it.
@@ -102,18 +92,18 @@ type topicReader struct {
 // there are such.
 func NewTopic[P, R comparable](s *Set, o TopicOptions[R]) *Topic[P, R] {
 	c := &Topic[P, R]{
-		inconsistent: s.Always("no inconsistent offsets"),
-		duplicate:    s.Always("no duplicate"),
-		lost:         s.Always("no lost write"),
-		unseen:       s.Always("no unseen record"),
-		skip:         s.Always("no poll skip"),
-		back:         s.Always("no nonmonotonic poll"),
+		inconsistent: s.Always("no " + topic.InconsistentOffsets),
+		duplicate:    s.Always("no " + topic.Duplicate),
+		lost:         s.Always("no " + topic.LostWrite),
+		unseen:       s.Always("no " + topic.UnseenRecord),
+		skip:         s.Always("no " + topic.PollSkip),
+		back:         s.Always("no " + topic.PollBack),
 		set:          s,
 		options:      o,
 		place:        make(map[P]int),
 	}
 	if o.Producer != nil {
-		c.sends = s.Always("no nonmonotonic send")
+		c.sends = s.Always("no " + topic.SendBack)
 	}
 	return c
 }
@@ -133,12 +123,10 @@ func (c *Topic[P, R]) Append(partition P, offset uint64, r R) {
 // Acknowledge tells that a producer knows that its record is at this offset.
 func (c *Topic[P, R]) Acknowledge(partition P, offset uint64, r R) {
 	p := c.partition(partition)
-	g, bit := c.know(p, offset, r, "acknowledged")
-	if g == nil {
-		return
+	if slot, ok := c.know(p, offset, r, "acknowledged"); ok {
+		slot.MarkAcked()
+		c.ordered(p, offset, r)
 	}
-	g.acked |= bit
-	c.ordered(p, offset, r)
 }
 
 // Poll tells what one poll has brought a consumer from a partition, in the order in which it got it.
@@ -146,7 +134,7 @@ func (c *Topic[P, R]) Poll(consumer sim.NodeID, partition P, batch ...Polled[R])
 	p := c.partition(partition)
 	reader := p.reader(consumer)
 	if len(batch) > 1 && c.innerSkip == nil {
-		c.innerSkip, c.innerBack = c.set.Always("no internal poll skip"), c.set.Always("no internal nonmonotonic poll")
+		c.innerSkip, c.innerBack = c.set.Always("no "+topic.InternalPollSkip), c.set.Always("no "+topic.InternalPollBack)
 	}
 	skip, back := c.skip, c.back
 	for _, b := range batch {
@@ -170,7 +158,7 @@ func (c *Topic[P, R]) Assign(consumer sim.NodeID, group string, partition P) {
 	offset, ok := p.committed[group]
 	why := "committed"
 	if !ok {
-		offset, why = p.low, "the first"
+		offset, why = p.Low, "the first"
 	}
 	*p.reader(consumer) = topicReader{consumer, offset, offset, true, why}
 }
@@ -200,14 +188,13 @@ func (c *Topic[P, R]) Restart(consumer sim.NodeID) {
 
 // Removed tells that the record at this offset need not be seen any more, as a compacted log has a later one for its key.
 func (c *Topic[P, R]) Removed(partition P, offset uint64) {
-	g, bit := c.partition(partition).page(offset)
-	g.removed |= bit
+	c.partition(partition).Slot(offset).MarkRemoved()
 }
 
 // LowWater tells that no record below this offset need be seen any more. The mark never goes back.
 func (c *Topic[P, R]) LowWater(partition P, offset uint64) {
 	p := c.partition(partition)
-	p.low = max(p.low, offset)
+	p.Low = max(p.Low, offset)
 }
 
 // MayRepeat tells that a record may be at many offsets, because its producer could not know better than to send it again.
@@ -220,10 +207,9 @@ func (c *Topic[P, R]) Abort(partition P, r R) {
 	c.aborted = c.set.Always("no aborted read")
 	p := c.partition(partition)
 	p.aborted[r] = true
-	for _, offset := range p.offsets(r) {
-		g, bit := p.page(offset)
-		g.removed |= bit
-		c.aborted.Check(g.polled&bit == 0, func() string {
+	for _, offset := range p.Offsets(r) {
+		p.Slot(offset).MarkRemoved()
+		c.aborted.Check(!p.Slot(offset).IsPolled(), func() string {
 			return fmt.Sprintf("%v was polled at %d of %v, and is aborted", r, offset, p.name)
 		})
 	}
@@ -239,55 +225,40 @@ func (c *Topic[P, R]) Quiet() {
 // Unseen counts the acknowledged records that nobody has polled so far, for those who wait for all to be quiet.
 func (c *Topic[P, R]) Unseen() (n int) {
 	for _, p := range c.partitions {
-		for _, g := range p.pages {
-			for missing := p.due(g) &^ g.polled; missing != 0; missing &= missing - 1 {
-				if !p.seen(g.records[g.rank(missing&-missing)]) {
-					n++
-				}
-			}
+		for range p.Unpolled() {
+			n++
 		}
 	}
 	return n
 }
 
-// know checks a record at an offset against what else was told of either. It returns the page and the bit of the offset;
-// the page is nil if it cannot be there.
-func (c *Topic[P, R]) know(p *topicPartition[P, R], offset uint64, r R, how string) (*topicPage[R], uint64) {
-	g, bit := p.page(offset)
-	if g.known&bit != 0 {
-		if was := g.records[g.rank(bit)]; was != r {
-			c.inconsistent.Violatef("%v is %s at %d of %v, which is %v", r, how, offset, p.name, was)
-			return nil, 0
-		}
+// know checks a record at an offset against what else was told of either. It is false if the record cannot be there.
+func (c *Topic[P, R]) know(p *topicPartition[P, R], offset uint64, r R, how string) (topic.Slot[R], bool) {
+	slot, placement := p.Place(offset, r)
+	switch {
+	case placement == topic.Known:
 		c.inconsistent.Hold()
-		return g, bit
-	}
-	first, again := p.at[r]
-	if again && !c.options.AtLeastOnce && !p.repeats[r] {
-		c.duplicate.Violatef("%v is %s at %d of %v, and is at %d", r, how, offset, p.name, first)
-		return nil, 0
+		return slot, true
+	case placement == topic.Conflict:
+		c.inconsistent.Violatef("%v is %s at %d of %v, which is %v", r, how, offset, p.name, slot.Record())
+		return slot, false
+	case placement == topic.Repeated && !c.options.AtLeastOnce && !p.repeats[r]:
+		c.duplicate.Violatef("%v is %s at %d of %v, and is at %d", r, how, offset, p.name, p.Offsets(r)[0])
+		return slot, false
 	}
 	c.duplicate.Hold()
-	if again {
-		p.repeated[r] = append(p.offsets(r), offset)
-	}
-	if !again || offset < first {
-		p.at[r] = offset
-	}
-	g.records = slices.Insert(g.records, g.rank(bit), r)
-	g.known |= bit
 	if p.aborted[r] {
-		g.removed |= bit
+		slot.MarkRemoved()
 	}
 	if offset < p.high {
 		c.late(p, offset, r, how)
 	}
-	return g, bit
+	return slot, true
 }
 
 // late looks for those who went past an offset before anybody knew that there is a record.
 func (c *Topic[P, R]) late(p *topicPartition[P, R], offset uint64, r R, how string) {
-	if _, _, ok := p.first(offset, offset+1); !ok {
+	if _, ok := p.FirstVisible(offset, offset+1); !ok {
 		return
 	}
 	for _, reader := range p.readers {
@@ -308,9 +279,9 @@ func (p *topicPartition[P, R]) follows(reader *topicReader, id sim.NodeID, b Pol
 		back.Violatef("%v polls %v at %d of %v, %v", id, b.Record, b.Offset, p.name, reader)
 		return false
 	default:
-		if offset, r, ok := p.first(reader.next, b.Offset); ok {
+		if s, ok := p.FirstVisible(reader.next, b.Offset); ok {
 			skip.Violatef("%v polls %v at %d of %v, %v, and so skips %v at %d",
-				id, b.Record, b.Offset, p.name, reader, r, offset)
+				id, b.Record, b.Offset, p.name, reader, s.Record(), s.Offset())
 			return false
 		}
 		back.Hold()
@@ -335,12 +306,11 @@ func (c *Topic[P, R]) show(p *topicPartition[P, R], id sim.NodeID, b Polled[R]) 
 		}
 		c.aborted.Hold()
 	}
-	g, bit := c.know(p, b.Offset, b.Record, "polled")
-	if g == nil {
-		return false
+	slot, ok := c.know(p, b.Offset, b.Record, "polled")
+	if ok {
+		slot.MarkPolled()
 	}
-	g.polled |= bit
-	return true
+	return ok
 }
 
 // ordered checks an acknowledged record's offset against those of the same producer. Acknowledgements come in any order.
@@ -353,7 +323,7 @@ func (c *Topic[P, R]) ordered(p *topicPartition[P, R], index uint64, r R) {
 		return
 	}
 	if c.options.AtLeastOnce {
-		index = p.at[r]
+		index = slices.Min(p.Offsets(r))
 	}
 	list := p.sent[producer]
 	i := len(list)
@@ -378,27 +348,16 @@ func (c *Topic[P, R]) ordered(p *topicPartition[P, R], index uint64, r R) {
 }
 
 func (c *Topic[P, R]) quiet(p *topicPartition[P, R]) {
-	below, any := false, false // something is due there; anywhere
-	for _, g := range p.pages {
-		due := p.due(g)
-		any = any || due != 0
-		below = below || due&g.span(0, p.high) != 0
-		for missing := due &^ g.polled; missing != 0; missing &= missing - 1 {
-			bit := missing & -missing
-			r, offset := g.records[g.rank(bit)], g.number*64+uint64(bits.TrailingZeros64(bit))
-			switch {
-			case p.seen(r):
-			case offset < p.high:
-				c.lost.Violatef("%v was acknowledged at %d of %v, and never polled, but %d was", r, offset, p.name, p.high-1)
-				return
-			default:
-				c.unseen.Violatef("%v was acknowledged at %d of %v, but was never polled", r, offset, p.name)
-				return
-			}
+	for s := range p.Unpolled() {
+		if s.Offset() < p.high {
+			c.lost.Violatef("%v was acknowledged at %d of %v, and never polled, but %d was", s.Record(), s.Offset(), p.name, p.high-1)
+		} else {
+			c.unseen.Violatef("%v was acknowledged at %d of %v, but was never polled", s.Record(), s.Offset(), p.name)
 		}
+		return
 	}
-	c.lost.HoldIf(below)
-	c.unseen.HoldIf(any)
+	c.lost.HoldIf(p.HasDue(p.high))
+	c.unseen.HoldIf(p.HasDue(math.MaxUint64))
 }
 
 func (c *Topic[P, R]) partition(name P) *topicPartition[P, R] {
@@ -407,14 +366,12 @@ func (c *Topic[P, R]) partition(name P) *topicPartition[P, R] {
 		i = len(c.partitions)
 		c.place[name] = i
 		c.partitions = append(c.partitions, &topicPartition[P, R]{
+			Partition: topic.Partition[R]{Low: c.options.First},
 			name:      name,
-			at:        make(map[R]uint64),
-			repeated:  make(map[R][]uint64),
 			repeats:   make(map[R]bool),
 			aborted:   make(map[R]bool),
 			sent:      make(map[uint64][]place),
 			committed: make(map[string]uint64),
-			low:       c.options.First,
 		})
 	}
 	return c.partitions[i]
@@ -426,81 +383,4 @@ func (p *topicPartition[P, R]) reader(id sim.NodeID) *topicReader {
 		p.readers = slices.Insert(p.readers, i, topicReader{id: id})
 	}
 	return &p.readers[i]
-}
-
-// due is what was acknowledged, and must have been seen when all is quiet.
-func (p *topicPartition[P, R]) due(g *topicPage[R]) uint64 {
-	return g.acked &^ g.removed & g.span(p.low, math.MaxUint64)
-}
-
-// offsets are all those of a record, as far as known.
-func (p *topicPartition[P, R]) offsets(r R) []uint64 {
-	if list, ok := p.repeated[r]; ok {
-		return list
-	}
-	if first, ok := p.at[r]; ok {
-		return []uint64{first}
-	}
-	return nil
-}
-
-// seen is whether a record was polled at one of its offsets, where it is at many.
-func (p *topicPartition[P, R]) seen(r R) bool {
-	return slices.ContainsFunc(p.repeated[r], func(offset uint64) bool {
-		g, bit := p.page(offset)
-		return g.polled&bit != 0
-	})
-}
-
-// first is the first known record in a range of offsets that still has to be seen.
-func (p *topicPartition[P, R]) first(from, end uint64) (offset uint64, r R, ok bool) {
-	from = max(from, p.low)
-	if from >= end {
-		return 0, r, false
-	}
-	i, _ := p.find(from / 64)
-	for ; i < len(p.pages) && p.pages[i].number <= (end-1)/64; i++ {
-		g := p.pages[i]
-		if live := g.known &^ g.removed & g.span(from, end); live != 0 {
-			return g.number*64 + uint64(bits.TrailingZeros64(live)), g.records[g.rank(live&-live)], true
-		}
-	}
-	return 0, r, false
-}
-
-// page is that of an offset, new if need be, and the offset's bit in it.
-func (p *topicPartition[P, R]) page(offset uint64) (*topicPage[R], uint64) {
-	i, ok := p.find(offset / 64)
-	if !ok {
-		p.pages = slices.Insert(p.pages, i, &topicPage[R]{number: offset / 64})
-	}
-	return p.pages[i], 1 << (offset % 64)
-}
-
-// find is the place of a page. If none is missing before it, it is where its number says.
-func (p *topicPartition[P, R]) find(number uint64) (int, bool) {
-	if n := len(p.pages); n > 0 && number >= p.pages[0].number {
-		if i := number - p.pages[0].number; i < uint64(n) && p.pages[i].number == number {
-			return int(i), true
-		}
-		if last := p.pages[n-1].number; number >= last { // where a log with gaps mostly grows
-			return n - 1 + min(1, int(number-last)), number == last
-		}
-	}
-	return slices.BinarySearchFunc(p.pages, number, func(g *topicPage[R], n uint64) int { return cmp.Compare(g.number, n) })
-}
-
-// rank is the place of a bit among those known.
-func (g *topicPage[R]) rank(bit uint64) int { return bits.OnesCount64(g.known & (bit - 1)) }
-
-// span is the bits of those offsets that are in a range.
-func (g *topicPage[R]) span(from, end uint64) uint64 {
-	base, mask := g.number*64, ^uint64(0)
-	if from > base {
-		mask &= ^uint64(0) << min(from-base, 64)
-	}
-	if end < base+64 {
-		mask &= 1<<(max(end, base)-base) - 1
-	}
-	return mask
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/topic"
 )
 
 // broker is a small model of Kafka: logs with transactions, each of which leaves a marker at an offset of its own, and groups
@@ -385,16 +386,16 @@ func TestABrokerThatDoesNotWork(t *testing.T) {
 		least   int // histories in which the first name is found
 		names   []string
 	}{
-		{"assign again", 30, []string{pollBack}},
-		{"go back", 30, []string{pollBack, innerPollBack}},
-		{"go on after a failure", 15, []string{pollSkip}},
-		{"leave out", 30, []string{pollSkip, innerPollSkip, lostWrite, unseenRecord}},
-		{"lose a record", 30, []string{lostWrite, unseenRecord, pollSkip, innerPollSkip}},
-		{"read aborted", 20, []string{abortedRead}},
-		{"read uncommitted", 10, []string{precommittedRead, abortedRead, flowCircle, "G1c-realtime", lostWrite, unseenRecord, pollSkip, innerPollSkip}},
-		{"write before", 30, []string{inconsistentOffset, sendBack, innerSendBack, lostWrite, unseenRecord, pollSkip, innerPollSkip}},
-		{"write over", 30, []string{inconsistentOffset, sendBack, innerSendBack, lostWrite, unseenRecord, pollSkip, innerPollSkip}},
-		{"write twice", 30, []string{duplicateRecord}},
+		{"assign again", 30, []string{topic.PollBack}},
+		{"go back", 30, []string{topic.PollBack, topic.InternalPollBack}},
+		{"go on after a failure", 15, []string{topic.PollSkip}},
+		{"leave out", 30, []string{topic.PollSkip, topic.InternalPollSkip, topic.LostWrite, topic.UnseenRecord}},
+		{"lose a record", 30, []string{topic.LostWrite, topic.UnseenRecord, topic.PollSkip, topic.InternalPollSkip}},
+		{"read aborted", 20, []string{topic.AbortedRead}},
+		{"read uncommitted", 10, []string{topic.PrecommittedRead, topic.AbortedRead, topic.FlowCycle, "G1c-realtime", topic.LostWrite, topic.UnseenRecord, topic.PollSkip, topic.InternalPollSkip}},
+		{"write before", 30, []string{topic.InconsistentOffsets, topic.SendBack, topic.InternalSendBack, topic.LostWrite, topic.UnseenRecord, topic.PollSkip, topic.InternalPollSkip}},
+		{"write over", 30, []string{topic.InconsistentOffsets, topic.SendBack, topic.InternalSendBack, topic.LostWrite, topic.UnseenRecord, topic.PollSkip, topic.InternalPollSkip}},
+		{"write twice", 30, []string{topic.Duplicate}},
 	} {
 		t.Run(c.mistake, func(t *testing.T) {
 			found := 0

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/topic"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -158,7 +159,7 @@ func TestFinalPollsReachTheEnd(t *testing.T) {
 	const final = ", :final? true"
 	for text, anomaly := range map[string]string{
 		script(first):                     "",
-		script(first + final):             unseenRecord,
+		script(first + final):             topic.UnseenRecord,
 		script(first+final, second+final): "", // and j is not assigned
 		script(first, "info poll [[:poll]]", "poll [[:poll]] -> [[:poll {}]]"+final): "",
 	} {
@@ -177,7 +178,7 @@ func TestOneOperationMayNotPollARecordTwice(t *testing.T) {
 				"txn [[:poll] [:poll]] -> [[:poll {k [" + record + "]}] [:poll {k [" + record + "]}]]",
 			} {
 				_, r := judged(t, "kafka", sent+script(poll))
-				assert.Equal(t, innerPollBack, r.Anomaly, "%s, %s", mode, poll)
+				assert.Equal(t, topic.InternalPollBack, r.Anomaly, "%s, %s", mode, poll)
 				_, r = judged(t, "kafka", sent+script(poll+", :rebalance-log [{:keys [k]}]"))
 				assert.Equal(t, checkers.Valid, r.Verdict, "%s, %s: %v", mode, poll, r)
 			}

@@ -1,13 +1,12 @@
 package histories
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/topic"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -20,93 +19,16 @@ import (
 // begins at these offsets and returns {key [[offset record] …]}, and groups commit how far they are.
 type feed struct {
 	*names
-	logs    []*feedLog // in the order in which the file names them
-	named   map[string]*feedLog
-	records map[feedKey]*feedRecord
-
-	subscribed bool // somebody subscribes
+	sent       map[topic.Step]bool // by an operation that is under way, or succeeded
+	subscribed bool                // somebody subscribes
 }
 
-type feedKey struct {
-	log    *feedLog
-	record string
-}
-
-// unknownOffset is where nobody knows an offset.
-const unknownOffset = -1
-
-// feedTxn is the input of an operation that sends and polls.
-type feedTxn struct {
-	mops []feedMop
-	from []feedOffset // where a poll is to begin, if it says so
-
-	seen bool // somebody else has polled what it sent, so it took effect
-	feedVisit
-}
-
-// feedMop sends a record, or polls if there is none.
-type feedMop struct{ record *feedRecord }
-
-// feedDone is the output of such an operation: what it did as far as is known.
-type feedDone struct {
-	txn        *feedTxn
-	offsets    []int64 // by operation: where a record was sent to
-	polled     []feedPolled
-	rebalanced []*feedLog // that this consumer got or lost meanwhile
-	missed     bool       // there was a poll that does not tell what it got
-}
-
-// feedPolled is a record that a poll has brought.
-type feedPolled struct {
-	record *feedRecord
-	offset int64
-	poll   int32 // which one of its operation
-}
-
-type feedOffset struct {
-	log    *feedLog
-	offset int64
-}
-
-// feedPlace is the input of subscribe and assign: from then on, the process reads these logs and no others.
-type feedPlace struct {
-	f         string
-	logs      []*feedLog
-	beginning bool // and from their beginnings
-}
-
-// feedCommit is the input of commit_offsets and list_committed_offsets, and the output of the latter.
-type feedCommit struct {
-	f       string
-	offsets []feedOffset
-}
-
-// feedMark is the input of what does neither.
+// feedMark is the input of an operation that neither sends nor polls.
 type feedMark string
 
-func newFeed(n *names) *feed {
-	return &feed{names: n, named: make(map[string]*feedLog), records: make(map[feedKey]*feedRecord)}
-}
+func newFeed(n *names) *feed { return &feed{names: n, sent: make(map[topic.Step]bool)} }
 
-func (c *feed) log(name string) *feedLog {
-	l := c.named[name]
-	if l == nil {
-		l = &feedLog{name: name, top: unknownOffset, thorough: unknownOffset}
-		c.named[name] = l
-		c.logs = append(c.logs, l)
-	}
-	return l
-}
-
-func (c *feed) record(l *feedLog, name string) *feedRecord {
-	r := c.records[feedKey{l, name}]
-	if r == nil {
-		r = &feedRecord{log: l, name: name, offset: unknownOffset}
-		c.records[feedKey{l, name}] = r
-		l.records = append(l.records, r)
-	}
-	return r
-}
+var pollStep = topic.Step{Poll: true}
 
 const lookOfFeed = "[send key record] or [poll]"
 
@@ -120,11 +42,7 @@ func (c *feed) parseInput(e *entry) (any, error) {
 		} else if err != nil {
 			return nil, fmt.Errorf("%s of %s; it should be a list of keys", e.f, e.value)
 		}
-		place := &feedPlace{f: e.f, beginning: e.field("seek-to-beginning?").isTrue()}
-		for _, key := range keys {
-			place.logs = append(place.logs, c.log(key))
-		}
-		return place, nil
+		return &topic.Assign{Logs: keys, Subscribe: e.f == "subscribe", Beginning: e.field("seek-to-beginning?").isTrue()}, nil
 	case "commit_offsets", "list_committed_offsets":
 		return c.commit(e)
 	case "crash", "debug-topic-partitions":
@@ -136,12 +54,12 @@ func (c *feed) parseInput(e *entry) (any, error) {
 	if e.value.kind() != list {
 		return nil, fmt.Errorf("%s of %s; it should be a list of %s", e.f, e.value, lookOfFeed)
 	}
-	txn := new(feedTxn)
+	txn := new(topic.Txn)
 	for v := range e.value.items() {
 		three, n := v.some()
 		switch {
 		case v.kind() == list && n >= 1 && three[0].isWord("poll"):
-			txn.mops = append(txn.mops, feedMop{})
+			txn.Steps = append(txn.Steps, pollStep)
 		case v.kind() == list && n == 3 && three[0].isWord("send") && three[1].kind() < list:
 			if pair, n := three[2].some(); three[2].kind() == list && n == 2 { // as it ends, with the offset
 				three[2] = pair[1]
@@ -150,7 +68,7 @@ func (c *feed) parseInput(e *entry) (any, error) {
 			if err != nil {
 				return nil, err
 			}
-			txn.mops = append(txn.mops, feedMop{record})
+			txn.Steps = append(txn.Steps, record)
 		default:
 			return nil, fmt.Errorf("an operation is %s; it should be %s", mopText(v), lookOfFeed)
 		}
@@ -164,21 +82,22 @@ func listsMops(v value) bool {
 	return v.kind() == list && (n == 0 || first[0].kind() == list)
 }
 
-func (c *feed) sends(key, v value) (*feedRecord, error) {
+func (c *feed) sends(key, v value) (topic.Step, error) {
 	log, ok := c.keyName(key)
 	if !ok && key.at != 0 {
-		return nil, fmt.Errorf("a key is %s; it should be a number or a string", key)
+		return topic.Step{}, fmt.Errorf("a key is %s; it should be a number or a string", key)
 	}
 	name, ok := c.nameOf(v)
-	if !ok {
-		return nil, fmt.Errorf("%s is sent to %s; a record should be a number or a string", v, log)
+	step := topic.Step{Log: log, Value: name}
+	switch {
+	case !ok:
+		return step, fmt.Errorf("%s is sent to %s; a record should be a number or a string", v, log)
+	case c.sent[step]:
+		return step, fmt.Errorf("%s is sent to %s again; each record should be sent once, unless that failed or has an unknown outcome",
+			topic.Quote(name), cmp.Or(log, "the log"))
 	}
-	r := c.record(c.log(log), name)
-	if r.sent {
-		return nil, fmt.Errorf("%s is sent to %v again; each record should be sent once, unless that failed or has an unknown outcome", quote(name), r.log)
-	}
-	r.sent, r.twice = true, r.unsure
-	return r, nil
+	c.sent[step] = true
+	return step, nil
 }
 
 // request reads one send or poll that stands by itself: [key record], {key …, msg …} or a record of the only log; and what
@@ -187,12 +106,12 @@ func (c *feed) request(e *entry) (any, error) {
 	three, n := e.value.some()
 	isList := e.value.kind() == list
 	if e.f == "poll" {
-		txn := &feedTxn{mops: make([]feedMop, 1)}
+		txn := &topic.Txn{Steps: []topic.Step{pollStep}}
 		if isList || e.value.kind() < list {
 			return txn, nil // [poll], the keys, or nothing
 		}
 		offsets, err := c.offsets(e.value)
-		txn.from = offsets
+		txn.From = offsets
 		return txn, err
 	}
 	key, record := e.key, e.value
@@ -205,34 +124,34 @@ func (c *feed) request(e *entry) (any, error) {
 		key, record = e.value.get("key"), e.value.get("msg")
 	}
 	r, err := c.sends(key, record)
-	return &feedTxn{mops: []feedMop{{r}}}, err
+	return &topic.Txn{Steps: []topic.Step{r}}, err
 }
 
 // offsets reads {key offset}, in a map of that name or without.
-func (c *feed) offsets(v value) ([]feedOffset, error) {
+func (c *feed) offsets(v value) ([]topic.Position, error) {
 	if inner := v.get("offsets"); inner.kind() == dict {
 		v = inner
 	}
-	var all []feedOffset
+	var all []topic.Position
 	for key, val := range v.pairs() {
 		log, ok := c.keyName(key)
 		offset, ok2 := val.wholeNumber()
 		if !ok || !ok2 {
 			return nil, fmt.Errorf("%s has the offset %s; it should be a number", key, val)
 		}
-		all = append(all, feedOffset{c.log(log), offset})
+		all = append(all, topic.Position{Log: log, Offset: offset})
 	}
 	return all, nil
 }
 
 func (c *feed) parseOutput(e *entry, op *sim.Op) (any, error) {
 	switch in := op.Input.(type) {
-	case *feedTxn:
+	case *topic.Txn:
 		return c.done(e, in)
-	case *feedCommit:
-		if in.f == "list_committed_offsets" {
+	case *topic.Commit:
+		if in.List {
 			offsets, err := c.offsets(e.value)
-			return &feedCommit{in.f, offsets}, err
+			return &topic.Commit{List: true, Offsets: offsets}, err
 		}
 	}
 	return nil, nil
@@ -241,14 +160,12 @@ func (c *feed) parseOutput(e *entry, op *sim.Op) (any, error) {
 // parsePartial is of what failed, or has an unknown outcome: it may tell as much as a completion, or repeat the invocation, or say
 // something else, such as why.
 func (c *feed) parsePartial(e *entry, op *sim.Op) (any, error) {
-	in, ok := op.Input.(*feedTxn)
+	in, ok := op.Input.(*topic.Txn)
 	if !ok {
 		return nil, nil
 	}
-	for _, m := range in.mops {
-		if m.record != nil { // which may be tried again
-			m.record.sent, m.record.unsure = false, m.record.unsure || op.Outcome == sim.Info
-		}
+	for _, m := range in.Steps {
+		delete(c.sent, m) // it may be tried again
 	}
 	if e.value.kind() >= list {
 		if d, err := c.done(e, in); err == nil {
@@ -256,20 +173,16 @@ func (c *feed) parsePartial(e *entry, op *sim.Op) (any, error) {
 		}
 	}
 	d := newFeedDone(in)
-	d.missed = slices.Contains(in.mops, feedMop{})
+	d.Missed = slices.Contains(in.Steps, pollStep)
 	return d, nil
 }
 
-func newFeedDone(in *feedTxn) *feedDone {
-	d := &feedDone{txn: in, offsets: make([]int64, len(in.mops))}
-	for i := range d.offsets {
-		d.offsets[i] = unknownOffset
-	}
-	return d
+func newFeedDone(in *topic.Txn) *topic.Done {
+	return &topic.Done{Txn: in, Offsets: slices.Repeat([]int64{topic.NoOffset}, len(in.Steps))}
 }
 
 // done reads what became of an operation.
-func (c *feed) done(e *entry, in *feedTxn) (*feedDone, error) {
+func (c *feed) done(e *entry, in *topic.Txn) (*topic.Done, error) {
 	d := newFeedDone(in)
 	if log := e.field("rebalance-log"); log.at != 0 {
 		for event := range log.items() {
@@ -277,40 +190,38 @@ func (c *feed) done(e *entry, in *feedTxn) (*feedDone, error) {
 			if err != nil {
 				return nil, fmt.Errorf("the log of rebalances has %s; it should be a list of {keys [key …]}", event)
 			}
-			for _, key := range keys {
-				d.rebalanced = append(d.rebalanced, c.log(key))
-			}
+			d.Rebalanced = append(d.Rebalanced, keys...)
 		}
 	}
-	if first, n := e.value.some(); len(in.mops) == 1 && !(listsMops(e.value) && (n == 0 || isMop(first[0]))) {
+	if first, n := e.value.some(); len(in.Steps) == 1 && !(listsMops(e.value) && (n == 0 || isMop(first[0]))) {
 		return d, c.reply(d, e.value, e.key)
 	}
 	n := 0
 	for v := range e.value.items() {
 		three, count := v.some()
-		if n == len(in.mops) && three[0].isWord("poll") { // a client may poll until it has got something
-			in.mops, d.offsets = append(in.mops, feedMop{}), append(d.offsets, unknownOffset)
+		if n == len(in.Steps) && three[0].isWord("poll") { // a client may poll until it has got something
+			in.Steps, d.Offsets = append(in.Steps, pollStep), append(d.Offsets, topic.NoOffset)
 		}
 		switch {
-		case n == len(in.mops):
+		case n == len(in.Steps):
 			return nil, fmt.Errorf("it ends with more than the %d operations that it began with", n)
-		case in.mops[n].record == nil && three[0].isWord("poll") && count <= 2:
-			if err := c.polls(d, int32(n), three[1]); err != nil {
+		case in.Steps[n].Poll && three[0].isWord("poll") && count <= 2:
+			if err := c.polls(d, n, three[1]); err != nil {
 				return nil, err
 			}
-		case in.mops[n].record != nil && three[0].isWord("send") && count == 3:
+		case !in.Steps[n].Poll && three[0].isWord("send") && count == 3:
 			if three[2].kind() == list {
 				if err := c.acknowledges(d, n, three[2]); err != nil {
 					return nil, err
 				}
 			}
 		default:
-			return nil, fmt.Errorf("it ends with %s where it began with %v", mopText(v), in.mops[n])
+			return nil, fmt.Errorf("it ends with %s where it began with %v", mopText(v), in.Steps[n])
 		}
 		n++
 	}
-	if n < len(in.mops) {
-		return nil, fmt.Errorf("it ends with %d of the %d operations that it began with", n, len(in.mops))
+	if n < len(in.Steps) {
+		return nil, fmt.Errorf("it ends with %d of the %d operations that it began with", n, len(in.Steps))
 	}
 	return d, nil
 }
@@ -321,24 +232,24 @@ func isMop(v value) bool {
 }
 
 // acknowledges reads [offset record].
-func (c *feed) acknowledges(d *feedDone, mop int, v value) error {
+func (c *feed) acknowledges(d *topic.Done, mop int, v value) error {
 	pair, n := v.some()
 	offset, ok := pair[0].wholeNumber()
 	name, _ := c.nameOf(pair[1])
-	if r := d.txn.mops[mop].record; n != 2 || !pair[0].isNull() && (!ok || offset < 0) || name != r.name {
-		return fmt.Errorf("send of %s ends with %s; it should be [offset record]", quote(r.name), mopText(v))
+	if r := d.Txn.Steps[mop]; n != 2 || !pair[0].isNull() && (!ok || offset < 0) || name != r.Value {
+		return fmt.Errorf("send of %s ends with %s; it should be [offset record]", topic.Quote(r.Value), mopText(v))
 	}
 	if ok {
-		d.offsets[mop] = offset
+		d.Offsets[mop] = offset
 	}
 	return nil
 }
 
 // reply reads what a request by itself returns.
-func (c *feed) reply(d *feedDone, v, key value) error {
+func (c *feed) reply(d *topic.Done, v, key value) error {
 	three, n := v.some()
-	r := d.txn.mops[0].record
-	if r == nil {
+	r := d.Txn.Steps[0]
+	if r.Poll {
 		switch {
 		case v.kind() == list && three[0].isWord("poll") && n <= 2:
 			v = three[1]
@@ -346,13 +257,13 @@ func (c *feed) reply(d *feedDone, v, key value) error {
 			v = v.get("msgs")
 		case v.kind() == list:
 			log, _ := c.keyName(key)
-			return c.batch(d, 0, c.log(log), v)
+			return c.batch(d, 0, log, v)
 		}
 		return c.polls(d, 0, v)
 	}
 	if v.kind() == list && n == 3 && three[0].isWord("send") {
 		v = three[2]
-	} else if v.kind() == list && n == 2 && c.isLog(three[0], r.log) { // otherwise it is [offset record]
+	} else if v.kind() == list && n == 2 && c.isLog(three[0], r.Log) { // otherwise it is [offset record]
 		v = three[1]
 	}
 	if v.kind() == list {
@@ -363,29 +274,29 @@ func (c *feed) reply(d *feedDone, v, key value) error {
 	}
 	offset, ok := v.wholeNumber()
 	switch {
-	case v.isNull() || c.values.is(v, r.name): // it returns the record, and not where it is
+	case v.isNull() || c.values.is(v, r.Value): // it returns the record, and not where it is
 	case !ok || offset < 0:
-		return fmt.Errorf("send of %s returns %s; it should be the record's offset, a non-negative integer", quote(r.name), v)
+		return fmt.Errorf("send of %s returns %s; it should be the record's offset, a non-negative integer", topic.Quote(r.Value), v)
 	default:
-		d.offsets[0] = offset
+		d.Offsets[0] = offset
 	}
 	return nil
 }
 
 // isLog reports whether a value, which may also be an offset, is the key of a log.
-func (c *feed) isLog(v value, l *feedLog) bool {
+func (c *feed) isLog(v value, log string) bool {
 	if v.tree.stringKeys {
 		spelling, ok := v.scalar(nil)
-		return ok && string(spelling) == l.name
+		return ok && string(spelling) == log
 	}
-	return c.keys.is(v, l.name)
+	return c.keys.is(v, log)
 }
 
 // polls reads {key [[offset record] …]}.
-func (c *feed) polls(d *feedDone, poll int32, v value) error {
+func (c *feed) polls(d *topic.Done, poll int, v value) error {
 	switch {
 	case v.isNull():
-		d.missed = true
+		d.Missed = true
 		return nil
 	case v.kind() != dict:
 		return fmt.Errorf("a poll has %s; it should be a map from keys to lists of [offset record]", v)
@@ -395,25 +306,25 @@ func (c *feed) polls(d *feedDone, poll int32, v value) error {
 		if !ok {
 			return fmt.Errorf("a key is %s; it should be a number or a string", key)
 		}
-		if err := c.batch(d, poll, c.log(log), items); err != nil {
+		if err := c.batch(d, poll, log, items); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *feed) batch(d *feedDone, poll int32, l *feedLog, items value) error {
+func (c *feed) batch(d *topic.Done, poll int, log string, items value) error {
 	for item := range items.items() {
 		two, n := item.some()
 		offset, ok := two[0].wholeNumber()
 		name, ok2 := c.nameOf(two[1])
 		if n != 2 || !ok2 || (!ok || offset < 0) && !two[0].isNull() {
-			return fmt.Errorf("a poll has %s in %v; it should be [offset record]", mopText(item), l)
+			return fmt.Errorf("a poll has %s in %v; it should be [offset record]", mopText(item), cmp.Or(log, "the log"))
 		}
 		if !ok {
-			offset = unknownOffset
+			offset = topic.NoOffset
 		}
-		d.polled = append(d.polled, feedPolled{c.record(l, name), offset, poll})
+		d.Polled = append(d.Polled, topic.Polled{Position: topic.Position{Log: log, Offset: offset}, Value: name, Step: poll})
 	}
 	return nil
 }
@@ -425,7 +336,7 @@ func (c *feed) commit(e *entry) (any, error) {
 			return nil, fmt.Errorf("commit_offsets of %s; it should be a map from keys to offsets", e.value)
 		}
 		offsets, err := c.offsets(e.value)
-		return &feedCommit{e.f, offsets}, err
+		return &topic.Commit{Offsets: offsets}, err
 	}
 	v := e.value
 	if v.kind() == dict {
@@ -435,104 +346,29 @@ func (c *feed) commit(e *entry) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list_committed_offsets of %s; it should be a list of keys", e.value)
 	}
-	in := &feedCommit{f: e.f}
+	in := &topic.Commit{List: true}
 	for _, key := range keys {
-		in.offsets = append(in.offsets, feedOffset{c.log(key), unknownOffset})
+		in.Offsets = append(in.Offsets, topic.Position{Log: key, Offset: topic.NoOffset})
 	}
 	return in, nil
 }
 
-// String names a log in a sentence; the only one may have no name.
-func (l *feedLog) String() string {
-	if l.name == "" {
-		return "the log"
-	}
-	return l.name
-}
-
-// word is the name behind that of an operation.
-func (l *feedLog) word() string {
-	if l.name == "" {
-		return ""
-	}
-	return " " + l.name
-}
-
-func (m feedMop) String() string {
-	if m.record == nil {
-		return "poll"
-	}
-	return "send" + m.record.log.word() + " " + quote(m.record.name)
-}
-
-func (t *feedTxn) String() string {
-	return collect.Join(t.mops, ", ", feedMop.String)
-}
-
-// String is in the words of the file: [offset record].
-func (d *feedDone) String() string {
-	const most = 8 // of each poll
-	var words []string
-	next := d.polled
-	for i, m := range d.txn.mops {
-		word := m.String()
-		if m.record != nil {
-			if d.offsets[i] != unknownOffset {
-				word = "send" + m.record.log.word() + " " + spotText(d.offsets[i], m.record)
-			}
-			words = append(words, word)
-			continue
-		}
-		n := 0
-		for n < len(next) && next[n].poll == int32(i) {
-			if n < most && (n == 0 || next[n].record.log != next[n-1].record.log) {
-				word += next[n].record.log.word()
-			}
-			if n < most {
-				word += " " + spotText(next[n].offset, next[n].record)
-			}
-			n++
-		}
-		switch {
-		case n == 0:
-			word += " nothing"
-		case n > most:
-			word += fmt.Sprintf(" … (%d)", n)
-		}
-		next = next[n:]
-		words = append(words, word)
-	}
-	return strings.Join(words, ", ")
-}
-
-func spotText(offset int64, r *feedRecord) string {
-	if offset == unknownOffset {
-		return "[nil " + quote(r.name) + "]"
-	}
-	return "[" + strconv.FormatInt(offset, 10) + " " + quote(r.name) + "]"
-}
-
-func (p *feedPlace) String() string {
-	text := p.f
-	for _, l := range p.logs {
-		text += l.word()
-	}
-	return text
-}
-
-func (c *feedCommit) String() string {
-	text := c.f
-	for _, o := range c.offsets {
-		text += o.log.word()
-		if o.offset != unknownOffset {
-			text += " " + strconv.FormatInt(o.offset, 10)
-		}
-	}
-	return text
-}
-
 // checkHistory says what is wrong, by the names that Jepsen has for it.
 func (c *feed) checkHistory(ops []*sim.Op, o *Options, final map[*sim.Op]bool) checkers.Result {
-	j := feedJudge{feed: c, options: o, ops: ops, final: final, found: make(map[string]*feedFinding)}
-	return j.checkHistory()
+	for _, op := range ops {
+		if txn, ok := op.Input.(*topic.Txn); ok {
+			txn.Final = final[op]
+		}
+	}
+	found := topic.Check(ops, topic.Options{
+		Uncommitted: o.Level == checkers.ReadUncommitted, Realtime: o.Level == checkers.StrictSerializable,
+		Isolated: o.Isolated, ReadToEnd: o.ReadToEnd, AtLeastOnce: o.AtLeastOnce,
+	})
+	r := checkers.Result{Property: found.Property, Anomaly: found.Anomaly, Detail: found.Detail, Ops: found.Ops, Shown: found.Shown}
+	if found.Anomaly != "" {
+		r.Verdict = checkers.Invalid
+	} else if found.Checked {
+		r.Verdict = checkers.Valid
+	}
+	return r
 }

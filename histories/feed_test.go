@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/topic"
 )
 
 // sends3 puts 1, 2 and 3 into k.
@@ -195,15 +196,15 @@ func TestLogsInJSON(t *testing.T) {
 {"type":"invoke","process":1,"f":"poll","value":[["poll"]]}
 {"type":"ok","process":1,"f":"poll","value":[["poll",{"0":[[0,1],[1,2],[0,1]]}]]`
 	for more, anomaly := range map[string]string{
-		`}`:                                  innerPollBack,
+		`}`:                                  topic.InternalPollBack,
 		`,"rebalance-log":[{"keys":[0]}]}`:   "",
-		`,"rebalance-log":[{"keys":["1"]}]}`: innerPollBack,
+		`,"rebalance-log":[{"keys":["1"]}]}`: topic.InternalPollBack,
 	} {
 		_, r, err := check(t, "log", sent+more, Options{})
 		require.NoError(t, err)
 		require.Equal(t, anomaly, r.Anomaly, r)
 	}
-	for seek, anomaly := range map[string]string{"true": "", "false": pollBack} {
+	for seek, anomaly := range map[string]string{"true": "", "false": topic.PollBack} {
 		assign := `,"process":1,"f":"assign","value":["0"],"seek-to-beginning?":` + seek + "}\n"
 		poll := `{"type":"invoke","process":1,"f":"poll","value":[["poll"]]}
 {"type":"ok","process":1,"f":"poll","value":[["poll",{"0":[[0,1],[1,2]]}]]}

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/topic"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -150,9 +150,9 @@ func (c *logs) checkOffsets(ops []*sim.Op) (r checkers.Result, found bool) {
 		was, ok := known[spot{log, offset}]
 		if ok && was.record != record && !found {
 			found = true
-			r = checkers.Result{Verdict: checkers.Invalid, Property: `always "no ` + inconsistentOffset + `"`, Anomaly: inconsistentOffset,
+			r = checkers.Result{Verdict: checkers.Invalid, Property: `always "no ` + topic.InconsistentOffsets + `"`, Anomaly: topic.InconsistentOffsets,
 				Ops:    []*sim.Op{was.by, by},
-				Detail: fmt.Sprintf("%s and %s are at offset %d: %v, and %v", quote(was.record), quote(record), offset, was.by.Input, by.Input)}
+				Detail: fmt.Sprintf("%s and %s are at offset %d: %v, and %v", topic.Quote(was.record), topic.Quote(record), offset, was.by.Input, by.Input)}
 		}
 		known[spot{log, offset}] = told{record, by}
 	}
@@ -197,7 +197,7 @@ func (c *logs) checkHistory(ops []*sim.Op) checkers.Result {
 		return c.checkLinearizable(m, splitReads(ops))
 	}
 	r := c.feed.checkHistory(ops, c.options, c.final)
-	if c.feed.subscribed && (strings.Contains(r.Anomaly, innerPollBack) || strings.Contains(r.Anomaly, innerPollSkip)) {
+	if c.feed.subscribed && (strings.Contains(r.Anomaly, topic.InternalPollBack) || strings.Contains(r.Anomaly, topic.InternalPollSkip)) {
 		r.Detail += "\nA subscriber may move within an operation only in the logs that its :rebalance-log names."
 	}
 	return r
@@ -208,7 +208,7 @@ func (c *logs) findGap(ops []*sim.Op) gap {
 		return evidence{write: "append", read: "read"}.findGap(splitReads(ops))
 	}
 	for _, op := range ops {
-		if d, ok := op.Output.(*feedDone); ok && len(d.polled) > 0 {
+		if d, ok := op.Output.(*topic.Done); ok && len(d.Polled) > 0 {
 			return gap{}
 		}
 	}
@@ -289,12 +289,4 @@ func (c *logs) linearModel() (checkers.Model, bool) {
 	m := checkers.LogModel()
 	m.Budget = budgetOf(c.options.Budget)
 	return m, c.feed == nil
-}
-
-// quote shows a record.
-func quote(s string) string {
-	if _, err := strconv.ParseInt(s, 10, 64); err == nil {
-		return s
-	}
-	return strconv.Quote(s)
 }

@@ -43,12 +43,13 @@ var rules = []rule{
 	{pkg: "disksim", ours: "sim clock internal/volume", linted: true},
 	{pkg: "internal/volume", ours: "sim", linted: true},
 	{pkg: "nemesis", ours: "netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
-	{pkg: "checkers", ours: "sim clock internal/collect", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
+	{pkg: "internal/topic", ours: "sim internal/collect", linted: true},
+	{pkg: "checkers", ours: "sim clock internal/collect internal/topic", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
 	{pkg: "internal/consistency", ours: "checkers sim internal/collect", linted: true},
 	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf", others: "github.com/klauspost/compress"},
 	{pkg: "export", ours: "trace checkers sim clock internal/collect"}, // never a scenario
 	{pkg: "report", ours: "trace nemesis sim clock internal/collect"},
-	{pkg: "histories", ours: "checkers sim clock internal/charset internal/collect", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
+	{pkg: "histories", ours: "checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "harness checkers nemesis internal/schedule"},
 	{pkg: "harness", ours: "internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect"},         // never a model
