@@ -90,6 +90,7 @@ func (p Program) run(args []string, stdout, stderr io.Writer, registry *harness.
 	out := &sink{w: stdout}
 	a := &app{name: cmdline.Program(), again: invocation(), registry: registry, studies: p.Studies, stdout: out, stderr: stderr}
 	if p.Open != nil {
+		a.runsPrograms = true
 		registry.OpenFiles(func(file string) (*harness.Scenario, error) { return p.Open(file, stderr) })
 	}
 	err := cmdline.ExecuteRoot(a.root(p.Commands), args, out, stderr)
@@ -110,7 +111,8 @@ type app struct {
 	registry       *harness.Registry
 	studies        []*measure.Study
 	stdout, stderr io.Writer
-	code           int // what the command came to, unless it returned an error
+	runsPrograms   bool // it can open cluster specs
+	code           int  // what the command came to, unless it returned an error
 }
 
 // escalate keeps the worst of the exit codes that the parts of a command came to.
@@ -146,6 +148,9 @@ it found a failure.`),
 	if len(a.studies) > 0 {
 		c.AddCommand(a.studyCommand())
 	}
+	if a.runsPrograms {
+		c.AddCommand(a.stacksCommand())
+	}
 	for _, one := range extra {
 		c.AddCommand(a.own(one))
 	}
@@ -166,7 +171,7 @@ it found a failure.`),
 var tasks = []struct{ title, commands string }{
 	{"Get started", "init list try build"},
 	{"Find bugs", "sweep test check"},
-	{"Debug a failure", "run shrink verify explain diff plan trace view state export"},
+	{"Debug a failure", "run shrink verify explain stacks diff plan trace view state export"},
 	{"Use many machines", "campaign worker merge"},
 	{"Measure", "mutants study"},
 	{"Other commands", ""}, // takes the rest

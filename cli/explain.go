@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/stacks"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -64,7 +65,8 @@ func oneWord(text string) (string, error) {
 // storyJSON is a story as JSON.
 type storyJSON struct {
 	resultJSON
-	Story []report.Sentence `json:"story"`
+	Story    []report.Sentence `json:"story"`
+	Suspects []stacks.Suspect  `json:"suspects,omitempty"` // the goroutines that matter, if real programs hang
 }
 
 // tracedJSON is what is told of a recording.
@@ -115,12 +117,20 @@ func (r *runner) explain(value string, asJSON bool) error {
 		return err
 	}
 	story, err := tell(t, value)
+	var suspects []stacks.Suspect
+	if err == nil && value == "" && r.scenario.Digest != "" && stacks.IsHang(result) {
+		suspects, err = stacks.FindSuspects(r.scenario, r.plan)
+	}
 	switch {
 	case err != nil:
 		return err
 	case asJSON:
-		return r.printJSON(storyJSON{newResultJSON(result), story})
+		return r.printJSON(storyJSON{newResultJSON(result), story, suspects})
 	}
 	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", result.Scenario, result.Plan.Seed, result.Line())
-	return report.WriteStory(r.stdout, story)
+	if err := report.WriteStory(r.stdout, story); err != nil || len(suspects) == 0 {
+		return err
+	}
+	_, err = fmt.Fprintln(r.stdout, stacks.FormatSuspects(suspects))
+	return err
 }

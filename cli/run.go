@@ -28,7 +28,7 @@ import (
 
 func (a *app) runCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "run SCENARIO --seed N [--nodes N] | --plan FILE|DIR [--until-step K] [--trace FILE] [--report FILE] [--json]",
+		Use:   "run SCENARIO --seed N [--nodes N] | --plan FILE|DIR [--until-step K] [--stacks] [--trace FILE] [--report FILE] [--json]",
 		Short: "Run and check one seed, one plan or a directory of plans.",
 		Long: `Run one seed, or a plan from a file, and check its properties. A failing run is rerun twice, with a trace and a hash of
 all state. If the runs are identical, the failure is printed with the steps that led to it; otherwise a determinism
@@ -48,6 +48,7 @@ them. A plan from another build may produce a different run, so it gets a warnin
 	}
 	which := newChoice(c, "run", "this file, or every plan in this directory")
 	until := newOption(c, "until-step", "K", "stop after this step and its handler's other effects, and check the run so far", ordinal("step"))
+	withStacks := newFlag(c, "stacks", "also show the goroutines of real programs after the last step")
 	record := newOption(c, "trace", "FILE", "record a trace in this file", path)
 	page := newOption(c, "report", "FILE", "write an HTML report to this file", path)
 	asJSON := newSwitch(c, "print JSON: one object")
@@ -56,7 +57,7 @@ them. A plan from another build may produce a different run, so it gets a warnin
 			return err
 		}
 		if plan := which.plan; plan.given && isFolder(plan.value) {
-			for _, flag := range []string{until.name, record.name, page.name} {
+			for _, flag := range []string{until.name, withStacks.name, record.name, page.name} {
 				if c.Flags().Changed(flag) {
 					return fmt.Errorf("--%s applies to a single run, but %s is a directory; name a plan file", flag, plan.value)
 				}
@@ -71,6 +72,9 @@ them. A plan from another build may produce a different run, so it gets a warnin
 			return err
 		}
 		r.suggestVerify()
+		if withStacks.value {
+			return r.printWithStacks(asJSON.value)
+		}
 		if asJSON.value {
 			return a.printJSON(r.json())
 		}

@@ -17,7 +17,8 @@ type image struct {
 	data    []segment
 	globals int
 	imports int    // functions that it imports: their numbers come first
-	names   []byte // section of names; functions is made of it when a stack is shown
+	names   []byte // section of names; see functionNames
+	symbols symbols
 
 	timeZones string // the zip archive that package guest/build has appended; may be empty
 }
@@ -39,6 +40,9 @@ const (
 	dataSection      = 11
 	dataCountSection = 12
 )
+
+// firstFunction is the address that Go's linker gives the first function.
+const firstFunction = 0x1000
 
 var errShort = errors.New("the file is truncated")
 
@@ -214,4 +218,27 @@ func extendExports(r *wasm.Reader, globals, resume int) []byte {
 	}
 	export(resumePoint, function, resume)
 	return section
+}
+
+// functionNames are the names of the program's functions, in order, without those that it imports.
+func (i *image) functionNames() (names []string) {
+	const ofFunctions = 1
+	defer func() { _ = recover() }() // names that are cut are no reason to fail
+	r := wasm.Read(i.names)
+	r.Bytes(r.Number())
+	for len(r.Rest()) > 0 {
+		kind := r.Byte()
+		part := wasm.Read(r.Bytes(r.Number()))
+		if kind != ofFunctions {
+			continue
+		}
+		for range part.Number() {
+			index := part.Number()
+			name := string(part.Bytes(part.Number()))
+			if index >= i.imports {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/internal/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -27,6 +28,7 @@ type node struct {
 	machine *kernel.Machine
 	process *process // the latest
 	end     Ended    // of the one before
+	hooks   *unwind.Hooks
 }
 
 func (n *node) runNode(p *sim.Proc) {
@@ -55,7 +57,7 @@ func (n *node) runNode(p *sim.Proc) {
 	}
 	for {
 		p.Emit(Started{n.options.Args[0]})
-		n.process = &process{options: n.options, program: n.program}
+		n.process = &process{options: n.options, program: n.program, hooks: n.hooks}
 		start := n.starts[p.ID()]
 		n.starts[p.ID()]++
 		n.end = n.process.runProgram(m, name, start, console)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/internal/unwind"
 )
 
 // process is one run of a program: an instance of its WebAssembly, joined to a process of the kernel.
@@ -20,6 +21,7 @@ type process struct {
 	instance *instance
 	memory   view
 	kernel   *kernel.Process // nil while a snapshot is made
+	hooks    *unwind.Hooks   // nil unless a replay is inspected
 	scheduler
 
 	clockOffset time.Duration // from the kernel's monotonic clock to the runtime's
@@ -54,6 +56,7 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	}
 	g.kernel = m.Start(exec)
 	defer g.kernel.Close()
+	defer g.reportExit()
 	g.shared, g.clockOffset = s.attached, s.clock-g.kernel.Monotonic()
 	_, err := g.instance.module.ExportedFunction(resumePoint).Call(g.context)
 	g.maybeEnd()
@@ -76,8 +79,8 @@ func (g *process) describeExit(err error) Ended {
 	switch {
 	case errors.As(err, &used):
 		why := used.Error()
-		if callers, computes := strings.CutPrefix(why, endless); computes {
-			why = endless + findFailingCaller(err) + callers
+		if why == endless {
+			why += g.describeEndless(err)
 		}
 		return Ended{Code: 137, Why: why, Exhausted: used.what}
 	case errors.As(err, &exit) && exit.Signal != 0:

@@ -30,7 +30,7 @@ const (
 const (
 	runningOffset = 8 * iota
 	preemptFieldOffset
-	schedFieldOffset
+	_ // the offset of g.sched
 	pollDueOffset
 	dumpDueOffset
 	resumedOffset
@@ -56,6 +56,7 @@ type scheduler struct {
 	pulsed   int64  // turns at the last sign of life for the watchdog
 	doomed   int64  // turns when the program was told to print its goroutines; 0 if it was not
 	culprit  uint32 // the goroutine that was running then
+	dumped   bool   // the runtime has stopped it, and has printed all goroutines
 	readings int    // of a clock, since all goroutines were last blocked
 }
 
@@ -112,7 +113,7 @@ const endless = "it computes without a pause, in "
 func (g *process) stopEndless() {
 	switch {
 	case g.kernel == nil || g.doomed != 0 && g.turns > g.doomed+dumpTurns:
-		panic(&exhausted{"calls", endless + g.describeStack(uint32(g.instance.globals[stackGlobal].Get()), 0)})
+		panic(&exhausted{"calls", endless})
 	case g.doomed == 0:
 		if g.culprit = g.preemptGoroutine(); g.culprit != 0 {
 			g.doomed = g.turns
@@ -126,6 +127,6 @@ func (g *process) explainExit(exit *kernel.Exit) error {
 	if g.doomed == 0 {
 		return exit
 	}
-	saved := g.culprit + g.memory.read32(g.shared+schedFieldOffset) // its stack pointer and program counter
-	return &exhausted{"calls", endless + g.describeStack(g.memory.read32(saved), saved+8)}
+	g.dumped = true
+	return &exhausted{"calls", endless}
 }

@@ -1,83 +1,134 @@
 package guest
 
 import (
+	"bytes"
 	"slices"
 	"strings"
+	"sync"
 
-	"github.com/seedbed-sim/seedbed/guest/wasm"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/internal/unwind"
 )
 
-// Go's compiler gives function i the address (firstFunction + i) << 16, and adds the part of it that goes on. So return addresses
-// on a stack can be told from other values, nearly always.
-const (
-	firstFunction  = 0x1000
-	stackGlobal    = 0 // has the stack pointer
-	mostStackBytes = 1 << 16
-	mostFrames     = 12
-)
+const stackGlobal = 0 // has the stack pointer
 
-// describeStack says which functions a goroutine is in, the latest first. Its stack begins at from. If it is not running, savedPC is the
-// address of its program counter.
-func (g *process) describeStack(from, savedPC uint32) string {
-	functions := g.program.image.functionNames()
-	stack, _ := g.memory.read(from, min(mostStackBytes, uint32(len(g.memory))-from))
-	if savedPC != 0 {
-		stack = slices.Concat(g.memory[savedPC:savedPC+8], stack)
-	}
-	var frames []string
-	for ; len(stack) >= 8 && len(frames) < mostFrames; stack = stack[8:] {
-		block, function := int(stack[0])|int(stack[1])<<8, (int(stack[2])|int(stack[3])<<8|int(stack[4])<<16)-firstFunction
-		if block == 0 && len(frames) > 0 || function < 0 || function >= len(functions) || stack[5]|stack[6]|stack[7] != 0 {
-			continue
-		}
-		name := functions[function]
-		if name == "runtime.goexit" || name == "runtime.main" {
-			break
-		}
-		if !slices.Contains(frames, name) && !strings.HasPrefix(name, "runtime.gosched") {
-			frames = append(frames, name)
-		}
-		if name == "main.main" { // what follows is ours, or left over from earlier calls
-			break
-		}
-	}
-	if len(frames) == 0 {
-		return "a place that its stack does not tell"
-	}
-	return strings.Join(frames, " ← ")
+// symbols are read when the first stack is wanted, so other runs pay nothing for them.
+type symbols struct {
+	once  sync.Once
+	table *unwind.Table
+	err   error
 }
 
-// findFailingCaller is the function that made a call which ended the program, with an arrow behind it: it is not on the stack.
-func findFailingCaller(err error) string {
-	const call = 2 // after a title, and the call itself
+func (i *image) loadSymbols() (*unwind.Table, error) {
+	i.symbols.once.Do(func() {
+		size := 0
+		for _, part := range i.data {
+			size = max(size, int(part.at)+len(part.data))
+		}
+		data := make([]byte, size+pageSize) // the linker omits zeros at the end
+		for _, part := range i.data {
+			copy(data[part.at:], part.data)
+		}
+		i.symbols.table, i.symbols.err = unwind.NewTable(data)
+	})
+	return i.symbols.table, i.symbols.err
+}
+
+// SetHooks implements unwind.Target.
+func (n *node) SetHooks(h *unwind.Hooks) { n.hooks = h }
+
+// Suspend implements unwind.Target.
+func (n *node) Suspend() (*unwind.Process, error) {
+	if n.process == nil || n.process.kernel == nil {
+		return nil, nil
+	}
+	return n.process.suspend()
+}
+
+func (g *process) suspend() (*unwind.Process, error) {
+	table, err := g.program.image.loadSymbols()
+	if err != nil {
+		return nil, err
+	}
+	p := &unwind.Process{Table: table, Memory: g.memory, SP: uint64(uint32(g.instance.globals[stackGlobal].Get()))}
+	if g.kernel != nil {
+		p.Running, p.Describe = uint64(g.memory.read32(g.memory.read32(g.shared+runningOffset))), g.kernel.DescribeDescriptor
+	}
+	return p, nil
+}
+
+// describeEndless says where a program computes without a pause. err has ended it.
+func (g *process) describeEndless(err error) string {
+	const mostFrames = 12
+	var stack unwind.Stack
+	switch p, _ := g.suspend(); {
+	case p == nil:
+	case g.dumped:
+		stack = p.ReadGoroutine(uint64(g.culprit)).Stack
+	default:
+		stack = p.LoopStack(slices.Index(g.program.image.functionNames(), findInterrupted(err)))
+	}
+	if len(stack) == 0 {
+		return "an unknown function"
+	}
+	if caller, ok := stack.Caller(); ok { // the program's own frames matter most, so those of the library must leave room
+		first := slices.Index(stack, caller)
+		stack = slices.Concat(stack[max(first-1, 0):first], stack.Own())
+	}
+	return stack[:min(len(stack), mostFrames)].String()
+}
+
+// findInterrupted returns the function that made the call of the host which ended the program.
+func findInterrupted(err error) string {
+	const caller = 2 // after a title, and the call itself
 	_, trace, _ := strings.Cut(err.Error(), "wasm stack trace:")
-	if lines := strings.Split(trace, "\n"); len(lines) > call {
-		if name, _, ok := strings.Cut(strings.TrimSpace(lines[call]), "("); ok && name != ".runtime.exit" {
-			return strings.TrimPrefix(name, ".") + " ← "
-		}
+	lines := strings.Split(trace, "\n")
+	if len(lines) <= caller {
+		return ""
 	}
-	return ""
+	name, _, _ := strings.Cut(strings.TrimSpace(lines[caller]), "(")
+	return strings.TrimPrefix(name, ".")
 }
 
-// functionNames are the names of the program's functions, in order, without those that it imports.
-func (i *image) functionNames() (names []string) {
-	const ofFunctions = 1
-	defer func() { _ = recover() }() // names that are cut are no reason to fail
-	r := wasm.Read(i.names)
-	r.Bytes(r.Number())
-	for len(r.Rest()) > 0 {
-		kind := r.Byte()
-		part := wasm.Read(r.Bytes(r.Number()))
-		if kind != ofFunctions {
-			continue
-		}
-		for range part.Number() {
-			index := part.Number()
-			name := string(part.Bytes(part.Number()))
-			if index >= i.imports {
-				names = append(names, name)
-			}
-		}
+// reportExit tells the hooks that the process ends.
+func (g *process) reportExit() {
+	if g.hooks == nil {
+		return
 	}
-	return names
+	exit := unwind.Exit{Deadlocked: strings.HasSuffix(g.why, "deadlock!")}
+	if p, _ := g.suspend(); p != nil && g.doomed != 0 {
+		exit.Endless = p.ReadGoroutine(uint64(g.culprit)).ID
+	}
+	g.hooks.Exit(exit)
+}
+
+// reportOutput tells the hooks of a system call that has an effect outside the program.
+func (g *process) reportOutput(number uint64, args *[6]uint64) {
+	c := unwind.Call{Name: linux.CallName(number)}
+	switch c.Name {
+	case "write", "pwrite64", "sendto":
+		c.Bytes = int(args[2])
+		if args[0] == 1 || args[0] == 2 {
+			text, _ := g.memory.read(uint32(args[1]), uint32(args[2]))
+			c.Text = strings.TrimSuffix(string(text), "\n")
+		}
+	case "writev", "pwritev", "pwritev2", "sendmsg", "sendmmsg", "sendfile", "fsync", "fdatasync", "sync_file_range", "ftruncate", "fallocate":
+	case "msync":
+		c.Object = "a memory map"
+	case "unlinkat", "mkdirat":
+		c.Object = g.readPath(args[1])
+	case "renameat", "renameat2", "linkat":
+		c.Object = g.readPath(args[1]) + " to " + g.readPath(args[3])
+	default:
+		return
+	}
+	if c.Object == "" {
+		c.Object, c.Network = g.kernel.DescribeDescriptor(int32(args[0])), g.kernel.IsSocket(int32(args[0]))
+	}
+	g.hooks.Output(c)
+}
+
+func (g *process) readPath(at uint64) string {
+	path, _, _ := bytes.Cut(g.memory[min(at, uint64(len(g.memory))):], []byte{0})
+	return string(path)
 }

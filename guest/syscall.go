@@ -37,6 +37,9 @@ func performSyscall(c call) uint32 {
 		c.memory.write64(at+resultOffset, uint64(result))
 		return callDone
 	}
+	if c.hooks != nil {
+		c.reportOutput(number, &args)
+	}
 	result, blocked := c.kernel.Syscall(uint64(at), number, &args)
 	if blocked && b[canParkOffset] != 0 {
 		return callBlocked

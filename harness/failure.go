@@ -258,7 +258,7 @@ func (f *Failure) Write(w io.Writer, again string) error {
 		fmt.Fprintf(w, "  %s\n", strings.ReplaceAll(strings.TrimRight(rest, "\n"), "\n", "\n  "))
 	}
 	if f.Note != "" {
-		fmt.Fprintf(w, "  %s\n", f.Note)
+		fmt.Fprintf(w, "  %s\n", strings.ReplaceAll(f.Note, "\n", "\n  "))
 	}
 	if r.Stack != "" {
 		fmt.Fprintf(w, "  %s\n", strings.ReplaceAll(handlerStack(r.Stack), "\n", "\n  "))

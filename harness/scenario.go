@@ -90,7 +90,7 @@ type Scenario struct {
 	// that merged sweeps get the same remarks. Nil: there are none.
 	Review func(t *Tally) []Remark
 
-	// Annotate returns one more line about a violation, for Failure.Note. It is called only for the runs that are reported, so it may
+	// Annotate returns a few more lines about a violation, for Failure.Note. It is called only for the runs that are reported, so it may
 	// take further runs. Nil: there is none.
 	Annotate func(failed *Result) string
 }

@@ -118,6 +118,7 @@ func (r *Run) Failures() (list []Failure) {
 	if r.End.Why != "" && !slices.Contains(r.Lines, r.End.Why) {
 		why = "    " + r.End.Why + "\n"
 	}
+	why += r.suspects
 	for _, t := range r.Failed() {
 		f := Failure{Name: t.Name}
 		r.describeFailure(&f, t, "", fmt.Sprintf("  seed=%d", r.Seed))

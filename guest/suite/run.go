@@ -19,6 +19,8 @@ type Run struct {
 	current *Test // whom the next line belongs to
 	shown   *Test // whom the latest of Lines belongs to
 
+	suspects string // the goroutines that matter, if it hangs; see explainHang
+
 	held     map[assertion]bool
 	violated bool // an assertion was
 	orphaned bool // an assertion was violated, or the program crashed, outside all tests

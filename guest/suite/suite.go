@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/internal/assertions"
+	"github.com/seedbed-sim/seedbed/internal/stacks"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -37,18 +38,30 @@ const (
 	farewell = time.Minute // in which a program ends that has taken too long
 	// Tests may compute for longer than a server would without a pause: 50,000 million turns of loops, some two minutes.
 	busy = 50_000
+
+	unfinished = "it did not finish within "
 )
 
 // Run runs the tests with a seed.
-func (s *Suite) Run(seed uint64) *Run {
+func (s *Suite) Run(seed uint64) *Run { return s.runWatched(seed, nil) }
+
+// runWatched is Run with a watcher of goroutines, which may be nil.
+func (s *Suite) runWatched(seed uint64, watcher *stacks.Watcher) *Run {
 	link := netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: 10 * time.Microsecond, Max: 200 * time.Microsecond}}
-	w := sim.New(sim.Config{
+	config := sim.Config{
 		Seed: seed, Deep: true, Network: netsim.New(seed, netsim.Config{Link: link}),
 		Disk: func(id sim.NodeID) sim.Storage {
 			return disksim.New(seed, id, disksim.Config{SyncMin: 100 * time.Microsecond, SyncMax: 2 * time.Millisecond})
 		},
-	})
+	}
+	if watcher != nil {
+		config.Observer = watcher
+	}
+	w := sim.New(config)
 	defer w.Close()
+	if watcher != nil {
+		watcher.Attach(w)
+	}
 	r := &Run{Seed: seed, begins: s.Begins}
 	ended := false
 	w.Watch(func(s *sim.Step) {
@@ -76,7 +89,7 @@ func (s *Suite) Run(seed uint64) *Run {
 	case v != nil:
 		r.End = guest.Ended{Code: 2, Why: v.Error()}
 	case !ended:
-		r.End = guest.Ended{Code: 2, Why: "it did not finish within " + timeout.String()}
+		r.End = guest.Ended{Code: 2, Why: unfinished + timeout.String()}
 	}
 	r.blameEnd()
 	r.Hash = w.DeepHash()
@@ -95,6 +108,7 @@ func (s *Suite) Runs(seeds iter.Seq[uint64], workers int) iter.Seq[*Run] {
 		var running sync.WaitGroup
 		defer running.Wait()
 		var waiting []chan *Run
+		explained := map[string]bool{}
 		for {
 			for len(waiting) < workers {
 				seed, more := next()
@@ -105,7 +119,11 @@ func (s *Suite) Runs(seeds iter.Seq[uint64], workers int) iter.Seq[*Run] {
 				waiting = append(waiting, done)
 				running.Go(func() { done <- s.Run(seed) })
 			}
-			if len(waiting) == 0 || !yield(<-waiting[0]) {
+			if len(waiting) == 0 {
+				return
+			}
+			r := <-waiting[0]
+			if s.explainHang(r, explained); !yield(r) {
 				return
 			}
 			waiting = waiting[1:]

@@ -80,6 +80,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		ext4.Build = func(r *harness.Run) { w.buildRun(r, c.onExt4()) }
 		s.Annotate = compareWithExt4(&ext4)
 	}
+	annotateHangs(s)
 	return s, nil
 }
 

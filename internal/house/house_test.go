@@ -63,6 +63,9 @@ var rules = []rule{
 	{pkg: "live", ours: "sim clock"}, // the real world, for any model
 	{pkg: "live/kv", ours: "live models/raft models/replicated histories checkers sim"},
 
+	{pkg: "internal/unwind"}, // reads the memory of Go programs
+	{pkg: "internal/stacks", ours: "internal/unwind harness checkers nemesis sim clock"}, // never WebAssembly
+
 	{pkg: "assert"}, // is compiled into users' programs
 	{pkg: "guest/wasi", linted: true},
 	{pkg: "guest/internal/vfs", ours: "guest/internal/linux internal/volume sim", linted: true},
@@ -73,14 +76,14 @@ var rules = []rule{
 	{pkg: "guest/tcp", ours: "guest/internal/inet guest/internal/tcp guest/wasi sim", linted: true},
 	{pkg: "guest/udp", ours: "guest/internal/inet guest/internal/udp guest/wasi sim", linted: true},
 	{pkg: "guest/internal/linux", linted: true},
-	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"},                                                                                           // never WebAssembly
-	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                                                                                                            // which only its tests import
-	{pkg: "guest", ours: "clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"},                                                                                                           // never WebAssembly
+	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                                                                                                                            // which only its tests import
+	{pkg: "guest", ours: "internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
-	{pkg: "guest/world", ours: "internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build", ours: "guest/wasm internal/cache"},                          // runs the go command, and knows no world
-	{pkg: "guest/suite", ours: "internal/assertions guest disksim netsim sim clock"}, // of tests
+	{pkg: "guest/world", ours: "internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/build", ours: "guest/wasm internal/cache"},                                          // runs the go command, and knows no world
+	{pkg: "guest/suite", ours: "internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
 	{pkg: "harness/measure", others: "github.com/spf13/pflag gonum.org/v1/plot"},
@@ -90,7 +93,7 @@ var rules = []rule{
 	// Front ends: only mains and tests import them.
 	{pkg: "simtest", ours: "internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
-	{pkg: "cli", ours: "internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect",
+	{pkg: "cli", ours: "internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},

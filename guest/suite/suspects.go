@@ -1,0 +1,40 @@
+package suite
+
+import (
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/stacks"
+)
+
+// hangs reports whether the tests ended by a deadlock or a timeout. An endless computation names its own stack.
+func (r *Run) hangs() bool {
+	why := r.End.Why
+	return strings.HasPrefix(why, "panic: test timed out") || strings.HasSuffix(why, "deadlock!") || strings.HasPrefix(why, unfinished)
+}
+
+// explainHang replays a run that hangs, to add the goroutines that matter to its report. It skips a run whose causes are all in
+// explained, so that a hang which many seeds share costs one replay.
+func (s *Suite) explainHang(r *Run, explained map[string]bool) {
+	if !r.hangs() {
+		return
+	}
+	known := len(explained)
+	for _, f := range r.Failures() {
+		for _, cause := range f.Causes {
+			explained[f.Name+": "+cause] = true
+		}
+	}
+	if len(explained) == known {
+		return
+	}
+	quiet, watcher := *s, &stacks.Watcher{}
+	quiet.Begins = nil
+	quiet.runWatched(r.Seed, watcher)
+	programs := watcher.Programs()
+	for i := range programs {
+		programs[i].Ended = false // the goroutines at its end are the point
+	}
+	if text := stacks.FormatSuspects(stacks.Rank(programs)); text != "" {
+		r.suspects = "    " + strings.ReplaceAll(text, "\n", "\n    ") + "\n"
+	}
+}
