@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/histories"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -58,12 +59,13 @@ Exit codes: 0 valid; 1 invalid or unknown; 2 the file cannot be read or is not a
 		Example: a.examples(
 			"check history.edn --model cas-register", "",
 			"check history.json --model list-append --level snapshot-isolation", "a weaker isolation level",
+			"check history.edn --model kv --level session", "a weaker consistency level",
 			"check history.edn --model queue --fifo --json", "output for scripts",
 			"check - --model bank --total 100 < history.edn", ""),
 	}
 	model := newOption(c, "model", "MODEL", "the model to check against, from the list above", histories.FindModel)
 	format := newOption(c, "format", "FORMAT", "edn, json, csv or register-log (default: detected from the content)", named("format", histories.Formats(), func(f histories.Format) string { return string(f) }))
-	level := newOption(c, "level", "LEVEL", "list-append, rw-register: the isolation level (default strict-serializable); log: likewise (default read-committed; stronger levels also isolate sends)", levelOf)
+	level := newOption(c, "level", "LEVEL", "list-append, rw-register: the isolation level (default strict-serializable); log: likewise (default read-committed; stronger levels also isolate sends); registers, kv, set, counters: eventual, session, sequential or linearizable", func(text string) (string, error) { return text, nil })
 	initial := newOption(c, "initial", "VALUE", "registers, kv: the initial value (default: absent); bank: each account's initial balance", func(text string) (string, error) { return text, nil })
 	null := newOption(c, "nil", "MEANING", "registers, kv: whether a read of nil means absent (the default) or unknown, as in Knossos",
 		named("meaning of nil", []string{"absent", "unknown"}, func(text string) string { return text }))
@@ -105,12 +107,28 @@ Exit codes: 0 valid; 1 invalid or unknown; 2 the file cannot be read or is not a
 			ReadToEnd: readToEnd.value, AtLeastOnce: atLeastOnce.value, Initial: initial.value, NilUnknown: null.value == "unknown",
 		}
 		if level.given {
-			o.Level = level.value
-			o.Isolated = level.value > checkers.ReadCommitted
+			if err := setLevel(&o, model.value, level.value); err != nil {
+				return fmt.Errorf("--level: %w", err)
+			}
 		}
 		return a.check(args[0], model.value, o, page.value, asJSON.value)
 	}
 	return c
+}
+
+// setLevel sets the level of consistency or of isolation, whichever the model has.
+func setLevel(o *histories.Options, m *histories.Model, name string) error {
+	if !m.HasConsistencyLevels() {
+		level, err := levelOf(name)
+		o.Level, o.Isolated = level, level > checkers.ReadCommitted
+		return err
+	}
+	level, err := named("consistency level", consistency.Levels(), consistency.Level.String)(name)
+	if err == nil && o.Linearizable && level != consistency.Linearizable {
+		return fmt.Errorf("%s contradicts --linearizable; give only one of them", name)
+	}
+	o.Consistency = name
+	return err
 }
 
 // also are the other names of a model.
@@ -209,6 +227,9 @@ func (a *app) printChecked(path string, m *histories.Model, h *histories.History
 	for _, note := range h.Notes {
 		fmt.Fprintln(a.stdout, harness.Printable(note))
 	}
+	if level := h.StrongestLevel(); level != "" {
+		fmt.Fprintln(a.stdout, "strongest consistency level that holds:", level)
+	}
 	return nil // errors of writing are the sink's
 }
 
@@ -226,8 +247,9 @@ type checkJSON struct {
 	Verdict    string         `json:"verdict"`
 	Anomalies  []string       `json:"anomalies"` // by their names in the literature
 	Property   string         `json:"property"`
-	Detail     string         `json:"detail,omitempty"` // the proof, or why it is unknown
-	Notes      []string       `json:"notes,omitempty"`  // how the file was read, where it is out of the ordinary
+	Detail     string         `json:"detail,omitempty"`          // the proof, or why it is unknown
+	Notes      []string       `json:"notes,omitempty"`           // how the file was read, where it is out of the ordinary
+	Strongest  string         `json:"strongest_level,omitempty"` // of consistency, that an invalid history satisfies
 	Entries    int            `json:"entries"`
 	Operations map[string]int `json:"operations"` // by outcome
 	Concerned  []concernedOp  `json:"concerned"`  // at most mostConcerned, in order of invocation
@@ -246,7 +268,7 @@ const mostConcerned = 100
 
 func checkedJSON(path string, m *histories.Model, h *histories.History, r checkers.Result) checkJSON {
 	j := checkJSON{File: path, Model: m.Name, Format: string(h.Format), Verdict: r.Verdict.String(), Anomalies: []string{},
-		Property: r.Property, Detail: r.Detail, Notes: h.Notes, Entries: h.Entries, Operations: make(map[string]int), Concerned: []concernedOp{}}
+		Property: r.Property, Detail: r.Detail, Notes: h.Notes, Strongest: h.StrongestLevel(), Entries: h.Entries, Operations: make(map[string]int), Concerned: []concernedOp{}}
 	if r.Anomaly != "" {
 		j.Anomalies = strings.Split(r.Anomaly, ", ")
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -14,6 +15,7 @@ type counter struct {
 	names
 	finals
 	amounts amounts
+	budget  int
 	late    bool // reads need not have all, unless they are final
 }
 
@@ -62,6 +64,10 @@ func (c *counter) checkHistory(ops []*sim.Op) checkers.Result {
 		return c.amounts.checkTypes(checkers.LateCounter(ops, func(op *sim.Op) bool { return c.final[op] }))
 	}
 	return c.amounts.checkTypes(checkers.Counter(ops))
+}
+
+func (c *counter) checkLevel(l consistency.Level, ops []*sim.Op) checkers.Result {
+	return c.amounts.checkTypes(consistency.Options{Budget: c.budget}.Counters(l, c.history(ops)))
 }
 
 func (c *counter) findGap(ops []*sim.Op) gap {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -20,6 +21,13 @@ func (f *finals) markFinal(op *sim.Op) {
 		f.final = make(map[*sim.Op]bool)
 	}
 	f.final[op] = true
+}
+
+func (f *finals) hasFinalReads() bool { return len(f.final) > 0 }
+
+// history has a session for each process.
+func (f *finals) history(ops []*sim.Op) consistency.History {
+	return consistency.History{Ops: ops, Final: func(op *sim.Op) bool { return f.final[op] }}
 }
 
 // isFinal reports whether an entry has the mark. Either entry of an operation may.

@@ -36,6 +36,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -62,6 +63,8 @@ type History struct {
 	Notes   []string        // what was passed over, and what was taken for something else than it seems
 
 	refused []*sim.Op // that failed with an error which says what they found; checkers get them as answers
+
+	findStrongest func() (consistency.Level, bool) // nil unless it is invalid, and its model has consistency levels
 }
 
 // Count is how many operations ended like this. One that failed counts as such, even if its error says what it found and
@@ -79,9 +82,27 @@ func (h *History) Count(o sim.Outcome) (n int) {
 	return n + collect.Count(h.Ops, func(op *sim.Op) bool { return op.Outcome == o })
 }
 
+// StrongestLevel names the strongest consistency level that an invalid history of registers, keys, sets or counters is shown to
+// satisfy, or "none". It is "" for other histories, and for those of more than 10,000 operations. Each call checks anew.
+func (h *History) StrongestLevel() string {
+	if h.findStrongest == nil || len(h.Ops) > maxOpsForStrongest {
+		return ""
+	}
+	if l, ok := h.findStrongest(); ok {
+		return l.String()
+	}
+	return "none"
+}
+
+// maxOpsForStrongest keeps checks that nobody asked for short: some take quadratic time.
+const maxOpsForStrongest = 10_000
+
 // Check judges a file, plain or gzipped, by a model. The verdict is Unknown if nothing in the file could have violated it. An error
 // says what is wrong with the file, in which line.
 func Check(in io.Reader, m *Model, o Options) (_ *History, _ checkers.Result, err error) {
+	if _, ok := consistency.ParseLevel(o.Consistency); o.Consistency != "" && !ok {
+		return nil, checkers.Result{}, fmt.Errorf("unknown consistency level %q; choose one of %v", o.Consistency, consistency.Levels())
+	}
 	var format Format
 	defer func() { err = withSample(err, m, format) }()
 	in, rewind, err := makeRewindable(in)
@@ -115,14 +136,11 @@ func judge(s source, format Format, m *Model, o Options) (*History, checkers.Res
 	if err != nil {
 		return nil, checkers.Result{}, err
 	}
-	result := c.checkHistory(h.Ops)
-	if result.Verdict == checkers.Valid {
-		result = c.findGap(h.Ops).applyTo(result, h)
-	}
+	result, byDefault := checkAtLevel(c, h, o.Consistency)
 	if result.Verdict != checkers.Valid {
 		result.Detail = withTypeClash(result.Detail, c)
 	}
-	if l, ok := c.(linear); ok {
+	if l, ok := c.(linear); ok && byDefault {
 		if m, ok := l.linearModel(); ok {
 			h.Linear = &m
 		}
@@ -134,6 +152,31 @@ func judge(s source, format Format, m *Model, o Options) (*History, checkers.Res
 		result.Detail = "the file has only nemesis operations"
 	}
 	return h, result, nil
+}
+
+// checkAtLevel applies the check of a consistency level, or else the model's own, and reports whether it was the latter.
+func checkAtLevel(c converter, h *History, name string) (r checkers.Result, byDefault bool) {
+	l, hasLevels := c.(leveled)
+	level, named := consistency.ParseLevel(name)
+	_, isKeys := c.(*keys)
+	if byDefault = !hasLevels || !named || isKeys && level == consistency.Linearizable; byDefault {
+		level, r = consistency.Linearizable, c.checkHistory(h.Ops)
+	} else {
+		r = l.checkLevel(level, h.Ops)
+	}
+	switch {
+	case r.Verdict == checkers.Valid:
+		notes := len(h.Notes)
+		r = c.findGap(h.Ops).applyTo(r, h)
+		if r.Verdict == checkers.Valid && level < consistency.Linearizable && !l.hasFinalReads() && len(h.Notes) == notes {
+			h.Notes = append(h.Notes, "weak evidence: no read has :final? true, so convergence was not checked")
+		}
+	case r.Verdict == checkers.Invalid && hasLevels:
+		h.findStrongest = func() (consistency.Level, bool) {
+			return consistency.Strongest(level, func(weaker consistency.Level) checkers.Result { return l.checkLevel(weaker, h.Ops) })
+		}
+	}
+	return r, byDefault
 }
 
 // withTypeClash adds to the first line of a message that the file has one spelling in two types, if it does. That is the likely
@@ -157,6 +200,7 @@ type Options struct {
 
 	Budget       int            // steps of a search, per key; 0: DefaultBudget
 	Level        checkers.Level // of transactions
+	Consistency  string         // of registers, keys, sets and counters: eventual, session, sequential or linearizable; "": the model's
 	Linearizable bool           // for sets
 	FIFO         bool           // for queues
 	Total        int64          // of a bank

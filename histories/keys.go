@@ -6,12 +6,14 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // keys are registers and key-value stores.
 type keys struct {
 	names
+	finals
 	options  *Options
 	name     string // in what is printed
 	fs       string
@@ -19,6 +21,7 @@ type keys struct {
 	kv       bool             // the empty text is no value, but nothing
 	silent   map[*sim.Op]bool // swaps that failed without an error
 	told     bool             // some failed with an error that says that they found another value
+	untyped  bool             // untypeAppended has run
 	versions bool             // values have versions
 	mute     bool             // reads or writes, which compare nothing, failed without an error, too
 }
@@ -181,16 +184,28 @@ func (c *keys) linearModel() (checkers.Model, bool) {
 	return m, true
 }
 
-func (c *keys) checkHistory(ops []*sim.Op) checkers.Result {
+// reinterpret applies what only the whole file shows about failures and types. A second call changes nothing.
+func (c *keys) reinterpret(ops []*sim.Op) {
 	if c.told || c.mute {
 		for op := range c.silent {
 			op.Outcome, op.Output = sim.Fail, nil
 		}
 		clear(c.silent)
 	}
-	if c.kv && len(c.values.clashes) > 0 {
+	if c.kv && len(c.values.clashes) > 0 && !c.untyped {
 		untypeAppended(ops)
+		c.untyped = true
 	}
+}
+
+func (c *keys) checkLevel(l consistency.Level, ops []*sim.Op) checkers.Result {
+	c.reinterpret(ops)
+	initial := checkers.Value{Text: c.options.Initial, Found: c.options.Initial != ""}
+	return consistency.Options{Initial: initial, Budget: c.options.Budget}.Keys(l, c.history(ops))
+}
+
+func (c *keys) checkHistory(ops []*sim.Op) checkers.Result {
+	c.reinterpret(ops)
 	m, _ := c.linearModel()
 	r := checkers.Linearizable(m, ops)
 	if r.Verdict == checkers.Invalid {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -44,11 +45,17 @@ type linear interface {
 	linearModel() (m checkers.Model, ok bool)
 }
 
+// leveled is a converter whose operations can be checked at any consistency level.
+type leveled interface {
+	checkLevel(l consistency.Level, ops []*sim.Op) checkers.Result
+	hasFinalReads() bool
+}
+
 var models = []*Model{
 	{
 		Name: "register", Doc: "read, write; linearizable",
 		sample:  sample{"write", "1", "1"},
-		Options: []string{"initial", "nil", "steps", "page"},
+		Options: []string{"initial", "nil", "steps", "page", "level"},
 		make: func(o *Options) converter {
 			return &keys{options: o, name: "a register", fs: "read, write", silent: make(map[*sim.Op]bool)}
 		},
@@ -56,14 +63,14 @@ var models = []*Model{
 		Name: "cas-register", Doc: "read, write, cas [from to]; linearizable; cas from nil creates",
 		sample:  sample{"cas", "[1 2]", "[1, 2]"},
 		Also:    []string{"lin-kv", "linearizable-register"},
-		Options: []string{"initial", "nil", "steps", "page"},
+		Options: []string{"initial", "nil", "steps", "page", "level"},
 		make: func(o *Options) converter {
 			return &keys{options: o, name: "a compare-and-set register", fs: "read, write, cas", swaps: true, silent: make(map[*sim.Op]bool)}
 		},
 	}, {
 		Name: "kv", Doc: "get, put, append, delete, cas; linearizable; an absent key holds the empty string",
 		sample:  sample{"put", "[x 1]", `["x", 1]`},
-		Options: []string{"initial", "nil", "steps", "page"},
+		Options: []string{"initial", "nil", "steps", "page", "level"},
 		make: func(o *Options) converter {
 			return &keys{options: o, name: "a key-value store", fs: "get, put, append, delete, cas", swaps: true, kv: true, silent: make(map[*sim.Op]bool)}
 		},
@@ -102,17 +109,19 @@ var models = []*Model{
 		Name: "set", Doc: "add or broadcast, read; no added element is lost",
 		sample:  sample{"add", "1", "1"},
 		Also:    []string{"set-full", "g-set", "broadcast"},
-		Options: []string{"linearizable"},
+		Options: []string{"linearizable", "level"},
 		make:    func(o *Options) converter { return newSets(o, false) },
 	}, {
 		Name: "counter", Doc: "add, read; each add counts once",
-		sample: sample{"add", "1", "1"},
-		make:   func(*Options) converter { return new(counter) },
+		sample:  sample{"add", "1", "1"},
+		Options: []string{"level", "steps"},
+		make:    func(o *Options) converter { return &counter{budget: o.Budget} },
 	}, {
 		Name: "pn-counter", Doc: "add, read; eventually consistent: only a read with :final? true must include every add",
-		sample: sample{"add", "-1", "-1"},
-		Also:   []string{"g-counter"},
-		make:   func(*Options) converter { return &counter{late: true} },
+		sample:  sample{"add", "-1", "-1"},
+		Also:    []string{"g-counter"},
+		Options: []string{"level", "steps"},
+		make:    func(o *Options) converter { return &counter{late: true, budget: o.Budget} },
 	}, {
 		Name: "queue", Doc: "enqueue, dequeue, drain; each element is dequeued once",
 		sample:  sample{"enqueue", "1", "1"},
@@ -151,6 +160,12 @@ var models = []*Model{
 // Models are what histories can be judged by, in order of their names.
 func Models() []*Model {
 	return slices.SortedFunc(slices.Values(models), func(a, b *Model) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// HasConsistencyLevels reports whether the model heeds [Options.Consistency].
+func (m *Model) HasConsistencyLevels() bool {
+	_, ok := m.make(new(Options)).(leveled)
+	return ok
 }
 
 // FindModel is the model of a name, or of one that it goes by elsewhere, such as elle-list-append; the error lists the names

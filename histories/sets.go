@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -61,6 +62,10 @@ func (c *sets) parseOutput(e *entry, op *sim.Op) (any, error) {
 
 func (c *sets) checkHistory(ops []*sim.Op) checkers.Result {
 	return c.checkFinalReads(checkers.Sets(c.options, ops), ops)
+}
+
+func (c *sets) checkLevel(l consistency.Level, ops []*sim.Op) checkers.Result {
+	return consistency.Sets(l, c.history(ops))
 }
 
 func (c *sets) findGap(ops []*sim.Op) gap { return evidence{write: "add", read: "read"}.findGap(ops) }

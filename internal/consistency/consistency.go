@@ -7,6 +7,7 @@ package consistency
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -27,6 +28,12 @@ func Levels() []Level { return []Level{Eventual, Session, Sequential, Linearizab
 
 func (l Level) String() string {
 	return [...]string{"eventual", "session", "sequential", "linearizable"}[l]
+}
+
+// ParseLevel returns the level of a name, as String gives it.
+func ParseLevel(name string) (Level, bool) {
+	n := slices.IndexFunc(Levels(), func(l Level) bool { return l.String() == name })
+	return Level(n), n >= 0
 }
 
 // History is what clients did. A nil function has the default that its comment names.

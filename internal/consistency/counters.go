@@ -142,7 +142,7 @@ func (c *counterHistory) checkTotal(i, previous int, adds []int) checkers.Result
 }
 
 func (c *counterHistory) checkSequential() checkers.Result {
-	if c.provesSequential(counterModel()) {
+	if checkers.Linearizable(counterModel(), c.separateSteps()).Verdict == checkers.Valid {
 		return valid()
 	}
 	if len(c.ops) > maxOrdered {

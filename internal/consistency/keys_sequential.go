@@ -12,7 +12,7 @@ import (
 type link struct{ source, reader int }
 
 func (k *keyHistory) checkSequential() checkers.Result {
-	if k.provesSequential(k.model()) {
+	if checkers.Linearizable(k.model(), k.separateSteps()).Verdict == checkers.Valid {
 		return valid()
 	}
 	if len(k.ops) > maxOrdered {

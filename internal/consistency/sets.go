@@ -182,7 +182,7 @@ func (s *setHistory) checkSequential() checkers.Result {
 	if cycle := g.findCycle(); cycle != nil {
 		return s.cycleViolation(notSequential, noOrder, cycle)
 	}
-	if ambiguous != "" && s.checkLinearizable().Verdict != checkers.Valid {
+	if ambiguous != "" && checkers.Sets(checkers.SetOptions{Linearizable: true}, s.separateSteps()).Verdict != checkers.Valid {
 		return checkers.Result{Detail: fmt.Sprintf("sequential consistency is undecided because %s was added more than once", ambiguous)}
 	}
 	return valid()

@@ -69,9 +69,9 @@ func (t *timeline) completedBefore(a, b int) bool {
 	return t.acknowledged(a) && t.ops[a].Return < t.ops[b].Call
 }
 
-// provesSequential reports whether the history is linearizable in a way that respects each session's order. Linearizability
-// alone is not enough: it may reorder two operations of a session if one begins in the step in which the other ends.
-func (t *timeline) provesSequential(m checkers.Model) bool {
+// separateSteps returns a copy of the history that is linearizable only if the history is sequentially consistent. The original
+// will not do: a linearization may reorder two operations of a session if one begins in the step in which the other ends.
+func (t *timeline) separateSteps() []*sim.Op {
 	const ticks = 1 << 10 // per step
 	ops := make([]*sim.Op, len(t.ops))
 	for i, op := range t.ops {
@@ -84,7 +84,7 @@ func (t *timeline) provesSequential(m checkers.Model) bool {
 		}
 		ops[i] = &scaled
 	}
-	return checkers.Linearizable(m, ops).Verdict == checkers.Valid
+	return ops
 }
 
 // describe is an operation in a sentence: n3's put x "1" at n1 (steps 5–9).

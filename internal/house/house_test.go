@@ -49,7 +49,7 @@ var rules = []rule{
 	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf", others: "github.com/klauspost/compress"},
 	{pkg: "export", ours: "trace checkers sim clock internal/collect"}, // never a scenario
 	{pkg: "report", ours: "trace nemesis sim clock internal/collect"},
-	{pkg: "histories", ours: "checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
+	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "harness checkers nemesis internal/schedule"},
 	{pkg: "harness", ours: "internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect"},         // never a model
@@ -93,7 +93,7 @@ var rules = []rule{
 	// Front ends: only mains and tests import them.
 	{pkg: "simtest", ours: "internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
-	{pkg: "cli", ours: "internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect",
+	{pkg: "cli", ours: "internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},
