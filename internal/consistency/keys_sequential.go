@@ -40,9 +40,15 @@ func (k *keyHistory) checkSequential() checkers.Result {
 		_, appends := k.ops[i].Input.(checkers.Append)
 		return appends && !linked.has(i)
 	}
-	s.spoils = func(w int, _ checkers.Value) bool {
+	s.spoils = func(w int, after checkers.Value) bool {
+		past := func(source int) bool { return source == none || source == w || s.placed.has(source) }
 		return slices.ContainsFunc(linksByKey[k.key[w]], func(l link) bool {
-			return l.reader != w && !s.placed.has(l.reader) && (l.source == none || s.placed.has(l.source))
+			return l.reader != w && l.source != w && !s.placed.has(l.reader) && past(l.source)
+		}) || slices.ContainsFunc(k.byKey[k.key[w]], func(i int) bool {
+			// A read with several sources needs one that is still to come. A delete that found nothing creates no absence.
+			r := k.reads[i]
+			return r != nil && len(r.sources) > 1 && !past(i) && r.value != after &&
+				!slices.ContainsFunc(r.sources, func(source int) bool { return !past(source) && !s.readOnly(source) })
 		})
 	}
 	return s.run(k.options.Initial, func(i int) uint64 { return urgency[i] })
