@@ -45,6 +45,8 @@ type Options struct {
 	// Console, if set, makes what each machine's program talks to over its standard input and output. Without one, the input is empty, and
 	// the output is printed like standard error.
 	Console func() Console
+	// PrintStdout has standard output printed like standard error although there is a Console, which then only provides input.
+	PrintStdout bool
 }
 
 // Console is who reads a program's standard output, and writes its standard input.

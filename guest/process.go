@@ -51,7 +51,9 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 		}}
 	}
 	if console != nil {
-		exec.Stdin, exec.Stdout = &kernel.Input{}, &lineWriter{process: g, handle: func(line string) { console.Print(m.Env, line) }}
+		if exec.Stdin = (&kernel.Input{}); !g.options.PrintStdout {
+			exec.Stdout = &lineWriter{process: g, handle: func(line string) { console.Print(m.Env, line) }}
+		}
 		console.Start(m.Env, exec.Stdin)
 	}
 	g.kernel = m.Start(exec)

@@ -19,6 +19,9 @@ const linearizable = "linearizable"
 
 // checkLinearizability asks for linearizability. A history that is given up says by which limit.
 func checkLinearizability(r *Run) {
+	if slices.ContainsFunc(r.Checks.Properties(), func(p *checkers.Property) bool { return p.Name == linearizable }) {
+		return // the scenario's Judge has done it, and may have said more
+	}
 	m := r.Scenario.Linear()
 	result := checkers.Linearizable(m, r.Scenario.convertHistory(r.World.History()))
 	if result.Verdict == checkers.Unknown && len(result.Ops) > 0 {

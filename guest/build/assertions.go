@@ -24,7 +24,7 @@ const (
 )
 
 // asserting are the packages whose functions are assertions.
-var asserting = []string{"github.com/seedbed-sim/seedbed/assert", sdk}
+var asserting = []string{"github.com/seedbed-sim/seedbed/assert", "github.com/seedbed-sim/seedbed/sdk", sdk}
 
 // findAssertions lists the assertions with constant messages whose calls are in the linked program. For tests it lists only those
 // of the tested module, as tests need not cover their dependencies.

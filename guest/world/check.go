@@ -13,6 +13,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -36,7 +37,7 @@ func (w *World) Check() error {
 		return w.errorAt("workload.program", "missing; for example: program: ./workload")
 	}
 	return cmp.Or(w.checkChoice("restart", w.Restart, restarts), w.checkChoice("filesystem", w.Filesystem, filesystems),
-		w.checkOutput(), w.checkPanicRules(), w.checkFaults(), w.checkMaelstrom(), w.checkClients())
+		w.checkOutput(), w.checkPanicRules(), w.checkFaults(), w.checkMaelstrom(), w.checkClients(), w.checkPrintedHistory())
 }
 
 // checkProgramPath reports the slips that the go command would explain in terms of its own. file is where program would be as a path.
@@ -141,7 +142,7 @@ func (w *World) checkMaelstrom() error {
 	if t.Workload == "" {
 		return nil
 	}
-	if len(w.Clients.Operations) > 0 {
+	if w.Clients.runWorkload() {
 		return w.errorAt("clients.operations", "a Maelstrom workload brings its own clients; remove either clients or maelstrom")
 	}
 	if err := (maelstrom.Test{Workload: t.Workload}).Check(); err != nil {
@@ -156,33 +157,6 @@ func (w *World) checkMaelstrom() error {
 	return nil
 }
 
-func (w *World) checkClients() error {
-	c := w.Clients
-	if err := w.checkChoice("clients.model", c.Model, modelNames()); err != nil {
-		return err
-	}
-	if len(c.Operations) > 0 && c.Port == 0 {
-		return w.errorAt("clients.port", "missing; for example: port: 8080")
-	}
-	m := c.model()
-	for _, name := range slices.Sorted(maps.Keys(c.Operations)) {
-		at, kind := "clients.operations."+name, m.operation(name)
-		if kind == nil {
-			return w.errorAt(at, "the model %s has no such operation; its operations are: %s", m.name,
-				strings.Join(names(m.operations, func(o operation) string { return o.Kind }), ", "))
-		}
-		if err := w.checkRequest(at, kind, c.Operations[name]); err != nil {
-			return err
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.Operations)) {
-		if c.hasKeys() && !c.Operations[name].mentions("{key}") {
-			return w.errorAt("clients.operations."+name, "other operations use {key}, and this one does not; for example: GET /keys/{key}")
-		}
-	}
-	return nil
-}
-
 var (
 	// placeholder does not match JSON, whose keys are quoted. In a path, any braces are a placeholder.
 	placeholder       = regexp.MustCompile(`\{ ?[\pL_][\pL\pN_.-]* ?\}`)
@@ -190,8 +164,8 @@ var (
 	headerName        = regexp.MustCompile("^[\\w!#$%&'*+.^`|~-]+$")
 )
 
-func (w *World) checkRequest(at string, kind *operation, q Request) error {
-	known := kind.placeholders()
+func (w *World) checkRequest(at string, kind *workload.Operation, q Request) error {
+	known := listPlaceholders(kind)
 	errs := []error{
 		w.checkPlaceholders(at+w.fieldIfPresent(at, ".request"), placeholderInPath.FindAllString(q.Path, -1), known),
 		w.checkPlaceholders(at+".body", placeholder.FindAllString(q.Body, -1), known),
@@ -205,15 +179,17 @@ func (w *World) checkRequest(at string, kind *operation, q Request) error {
 	if err := cmp.Or(errs...); err != nil {
 		return err
 	}
-	if _, err := q.buildRequest("host", kind, nemesis.Op{Key: "a", Value: "v1", Arg: "v2"}); err != nil {
+	if _, err := q.buildRequest("host", kind, &workload.Request{Key: "a", Value: "v1", Old: "v2"}); err != nil {
 		return w.errorAt(at, "%q is not a valid method and path; for example: PUT /keys/{key}", q.Method+" "+q.Path)
 	}
 	switch {
-	case kind.Value && q.Body != "" && !q.mentions("{value}"):
+	case slices.Contains(known, "{value}") && q.Body != "" && !q.mentions("{value}"):
 		return w.errorAt(at+".body", `the request never sends {value}; for example: body: '{"value": "{value}"}'`)
-	case kind.Arg != nil && !q.mentions("{old}"):
+	case slices.Contains(known, "{old}") && !q.mentions("{old}"):
 		return w.errorAt(at, "the request never sends {old}, the expected value; for example: PUT /keys/{key}?old={old}")
-	case kind.reads:
+	case slices.Contains(known, "{to}") && !(q.mentions("{from}") && q.mentions("{to}") && q.mentions("{amount}")):
+		return w.errorAt(at, "the request must send {from}, {to} and {amount}; for example: POST /transfer?from={from}&to={to}&amount={amount}")
+	case kind.Returns > workload.Found:
 		return w.checkAnswer(at+".answer", q)
 	}
 	return nil
@@ -247,8 +223,7 @@ func (w *World) checkAnswer(at string, q Request) error {
 func (w *World) checkPlaceholders(path string, used, known []string) error {
 	for _, name := range used {
 		if !slices.Contains(known, name) {
-			return w.errorAt(path, "%s is not a placeholder here; use %s (the placeholders are {key}, {value} in writes, and {old} in a cas)",
-				name, strings.Join(known, " or "))
+			return w.errorAt(path, "%s is not a placeholder here; use %s", name, strings.Join(known, " or "))
 		}
 	}
 	return nil

@@ -5,34 +5,205 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
+	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// client asks servers over HTTP, one operation after the other, and goes on to another server where one does not answer.
-type client struct {
-	*tcp.Client
-	p       *sim.Proc
-	world   *World
-	run     *harness.Run
-	contact func(a, b sim.NodeID) // see World.watchContacts
-	swapped func()                // counts a cas that succeeded
-	server  sim.NodeID
-	timeout time.Duration
-	told    []string // the latest response or error of each server
-	served  bool     // since all faults are over
+var sessionScopes = []string{"node", "client"}
 
-	deadEnds map[route]bool // the latest attempt was redirected to nowhere
-	probing  bool           // it is served, and waits for the current server to stop doing so
+// UnmarshalYAML implements yaml.Unmarshaler. It accepts lists for the fields that are a string or a map in Go.
+func (c *Clients) UnmarshalYAML(n *yaml.Node) error {
+	n, err := validateNode(n, clientsForm())
+	if err != nil {
+		return err
+	}
+	plain, named := *n, []string(nil)
+	plain.Content = nil
+	for pair := range slices.Chunk(n.Content, 2) {
+		key, value := pair[0], pair[1]
+		items := collect.Map(value.Content, func(item *yaml.Node) string { return item.Value })
+		switch isList := value.Kind == yaml.SequenceNode; {
+		case isList && key.Value == "operations":
+			named = items
+			continue
+		case isList && (key.Value == "model" || key.Value == "consistency"):
+			value = &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: strings.Join(items, ",")}
+		}
+		plain.Content = append(plain.Content, key, value)
+	}
+	type fields Clients // has no UnmarshalYAML
+	if err := plain.Decode((*fields)(c)); err != nil {
+		return err
+	}
+	if len(named) > 0 {
+		c.Operations = map[string]Request{}
+	}
+	for _, name := range named {
+		c.Operations[name] = Request{}
+	}
+	return nil
+}
+
+func (c Clients) runWorkload() bool { return c.Program != "" || len(c.Operations) > 0 }
+
+func (c Clients) timeout() time.Duration { return cmp.Or(c.Timeout, 5*time.Second) }
+
+func (c Clients) choices() workload.Choices {
+	split := func(list string) []string {
+		return strings.FieldsFunc(list, func(c rune) bool { return c == ',' || c == ' ' })
+	}
+	return workload.Choices{Models: split(c.Model), Operations: slices.Sorted(maps.Keys(c.Operations)), Levels: split(c.Consistency)}
+}
+
+// selection returns the workloads of clients that have passed World.Check.
+func (c Clients) selection() workload.Selection {
+	s, _ := workload.Select(c.choices())
+	return s
+}
+
+func (w *World) checkClients() error {
+	c := w.Clients
+	selection, err := workload.Select(c.choices())
+	if wrong, ok := errors.AsType[*workload.ChoiceError](err); ok {
+		at := "clients." + wrong.Field
+		return w.errorAt(at+w.fieldIfNamed(at, wrong), "%s", wrong.Text)
+	}
+	if c.Lease != 0 && !slices.ContainsFunc(selection, func(s *workload.Selected) bool { return s.Workload == workload.Lock }) {
+		return w.errorAt("clients.lease", "only the model lock has leases; add model: lock, or remove this")
+	}
+	if err := w.checkChoice("clients.sessions", c.Sessions, sessionScopes); err != nil {
+		return err
+	}
+	if c.Program != "" {
+		return w.checkClientProgram()
+	}
+	return w.checkHTTPClients(selection)
+}
+
+// fieldIfNamed returns the suffix of the path of a wrong operation, unless operations are a list.
+func (w *World) fieldIfNamed(at string, wrong *workload.ChoiceError) string {
+	if wrong.Field != "operations" || w.lines[at+"[0]"] != 0 {
+		return ""
+	}
+	return "." + wrong.Name
+}
+
+// addOperations adds the clients' operations to a space.
+func (c Clients) addOperations(s *nemesis.Space) {
+	switch {
+	case c.runWorkload():
+		if s.OpKinds = c.selection().OpKinds(); c.Program == "" && !c.hasKeys() {
+			s.Keys = s.Keys[:1]
+		}
+		if !slices.ContainsFunc(s.OpKinds, func(k nemesis.OpKind) bool { return k.Key }) {
+			s.Keys = nil
+		}
+	case c.Body == nil:
+		s.Clients, s.Ops = nemesis.Range[int]{}, nemesis.Range[int]{}
+	}
+}
+
+func (c Clients) linearModel() func() checkers.Model {
+	if !c.runWorkload() {
+		return nil
+	}
+	return c.selection().Linear()
+}
+
+// clientState is what the checks after a run need of its clients.
+type clientState struct {
+	clients *workload.Clients // may be nil
+	printed printedHistory
+}
+
+func stateOf(r *harness.Run) *clientState {
+	state, ok := r.State.(*clientState)
+	if !ok {
+		state = &clientState{}
+		r.State = state
+	}
+	return state
+}
+
+func judgeClients(r *harness.Run) {
+	if state, ok := r.State.(*clientState); ok && state.clients != nil {
+		state.clients.Judge()
+	}
+}
+
+// addClients adds the plan's clients, and returns the wait until all are served. program is nil for HTTP.
+func (w *World) addClients(r *harness.Run, program *clientProgram, contact func(a, b sim.NodeID)) harness.Progress {
+	limits := w.withDeadline(r.Plan, harness.Progress{})
+	config := workload.Config{
+		Workloads: w.Clients.selection(), Servers: r.Servers, Healthy: r.Core,
+		Grace: limits.Grace, Recovery: limits.Budget, Lease: w.Clients.Lease, Roaming: w.Clients.Sessions == "client",
+		Connect: func(p *sim.Proc, _ int) workload.Transport {
+			return &httpTransport{Client: tcp.NewClient(p), world: w, run: r, contact: contact}
+		},
+		Malformed: func(request *workload.Request, err error) {
+			r.Abort(w.errorAt("clients", "the result of %v %v", request, err))
+		},
+	}
+	var machine *clientMachine
+	if program != nil {
+		machine = &clientMachine{world: w, run: r}
+		config.Connect = func(p *sim.Proc, _ int) workload.Transport { return &programTransport{p, machine} }
+	}
+	clients := workload.Start(r, config)
+	stateOf(r).clients = clients
+	if program != nil {
+		machine.start(program)
+	}
+	return harness.Progress{Await: clients.Await, Waiting: func() string { return w.describeUnserved(r, clients) }}
+}
+
+// describeUnserved lists the latest response of each node to a client that is not served.
+func (w *World) describeUnserved(r *harness.Run, clients *workload.Clients) string {
+	number, request, responses := clients.Unserved()
+	var list, symptoms []string
+	for _, response := range responses {
+		list = append(list, fmt.Sprintf("%s: %s%s", r.Name(response.Node), excerpt(response.Text), w.describeOtherPorts(r, response.Node)))
+		if slices.Contains(clients.Healthy(), response.Node) {
+			symptoms = append(symptoms, symptomOf(response.Text))
+		}
+	}
+	slices.Sort(symptoms) // which node the client tried last is chance
+	r.Diagnose(harness.Diagnosis{Symptom: strings.Join(slices.Compact(symptoms), " | ")})
+	return fmt.Sprintf("c%d is not served: %s; it retries %s", number, cmp.Or(strings.Join(list, "; "), "it has no response yet"), request)
+}
+
+// describeOtherPorts points to a wrong port in the spec: the program listens, but elsewhere.
+func (w *World) describeOtherPorts(r *harness.Run, id sim.NodeID) string {
+	node, ok := r.World.Node(id).(sim.Inspector)
+	if !ok || w.Clients.Program != "" {
+		return ""
+	}
+	state, _ := node.Inspect().(guest.State)
+	if len(state.Listens) == 0 || slices.Contains(state.Listens, w.Clients.Port) {
+		return ""
+	}
+	return fmt.Sprintf(" (clients.port is %d, and it listens on %s)", w.Clients.Port, strings.Trim(fmt.Sprint(state.Listens), "[]"))
+}
+
+// excerpt is the beginning of a body, on one line.
+func excerpt(body string) string {
+	const most = 200
+	if body = strings.Join(strings.Fields(body), " "); len(body) > most {
+		body = strings.ToValidUTF8(body[:most], "") + "…"
+	}
+	return harness.Printable(body)
 }
 
 // Client is one that is written in Go, for tests: see Clients.Body. It speaks TCP, and HTTP by Do, and waits by the methods of its
@@ -45,261 +216,23 @@ type Client struct {
 	Ops    []nemesis.Op // that the plan has for it, in order of time
 }
 
-// addClients adds the plan's clients, and returns the wait until all are served.
-func (w *World) addClients(r *harness.Run, contact func(a, b sim.NodeID)) harness.Progress {
-	clients := make([]*client, r.Plan.Clients)
-	var swapped func()
-	if _, ok := w.Clients.Operations["cas"]; ok {
-		swapped = r.Situation(casSwaps)
-	}
-	r.AddClients(func(number int, ops []nemesis.Op) sim.Node {
-		return sim.Spawn(func(p *sim.Proc) {
-			c := &client{
-				Client: tcp.NewClient(p), p: p, world: w, timeout: cmp.Or(w.Clients.Timeout, 5*time.Second),
-				server: sim.NodeID(1 + (number-1)%len(w.Nodes)), told: make([]string, len(w.Nodes)),
-				run: r, contact: contact, swapped: swapped, deadEnds: map[route]bool{},
-			}
-			clients[number-1] = c
-			start := c.waitForSetup()
-			for i := range ops {
-				ops[i].At += start
-			}
-			quietFrom := time.Duration(r.QuietFrom())
-			if w.Clients.Body != nil {
-				w.Clients.Body(&Client{Client: c.Client, Proc: p, Run: r, Number: number, Ops: ops})
-				c.served = true
-				return
-			}
-			for _, op := range ops {
-				c.waitFor(op.At)
-				if p.Elapsed() >= quietFrom {
-					break
-				}
-				c.runOperation(op, quietFrom)
-			}
-			c.waitFor(quietFrom)
-			c.runFinalOperations(number, ops)
-		})
+// addClientBodies adds clients that run Clients.Body, and returns the wait until all have returned.
+func (w *World) addClientBodies(r *harness.Run) harness.Progress {
+	served := 0
+	r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) {
+		c := &Client{Client: tcp.NewClient(p), Proc: p, Run: r, Number: number, Ops: ops}
+		start, complete := r.SetupTime()
+		for ; !complete; start, complete = r.SetupTime() {
+			c.Sleep(harness.LookEvery)
+		}
+		for i := range ops {
+			ops[i].At += start
+		}
+		w.Clients.Body(c)
+		served++
 	})
 	return harness.Progress{
-		Await: func() (progress uint64, done bool) {
-			for _, c := range clients {
-				if c != nil && c.served {
-					progress++
-				}
-			}
-			return progress, progress == uint64(len(clients))
-		},
-		Waiting: func() string {
-			for i, c := range clients {
-				if c != nil && !c.served {
-					r.Diagnose(c.diagnosis())
-					return fmt.Sprintf("c%d is not served: %s", i+1, c.describeResponses())
-				}
-			}
-			return ""
-		},
+		Await:   func() (uint64, bool) { return uint64(served), served == r.Plan.Clients },
+		Waiting: func() string { return fmt.Sprintf("%d of %d clients are served", served, r.Plan.Clients) },
 	}
-}
-
-// describeOtherPorts points to a wrong port in the spec: the program listens, but elsewhere.
-func (c *client) describeOtherPorts(id sim.NodeID) string {
-	node, ok := c.run.World.Node(id).(sim.Inspector)
-	if !ok {
-		return ""
-	}
-	state, _ := node.Inspect().(guest.State)
-	if len(state.Listens) == 0 || slices.Contains(state.Listens, c.world.Clients.Port) {
-		return ""
-	}
-	return fmt.Sprintf(" (clients.port is %d, and it listens on %s)", c.world.Clients.Port, strings.Trim(fmt.Sprint(state.Listens), "[]"))
-}
-
-// describeResponses lists what the client last got from each server.
-func (c *client) describeResponses() string {
-	var list []string
-	for i, told := range c.told {
-		if id := sim.NodeID(i + 1); told != "" && (!c.probing || id == c.server) {
-			list = append(list, fmt.Sprintf("%s: %s%s", c.run.Name(id), excerpt(told), c.describeOtherPorts(id)))
-		}
-	}
-	return cmp.Or(strings.Join(list, "; "), "it has no response yet")
-}
-
-func (c *client) waitFor(t time.Duration) {
-	if t > c.p.Elapsed() {
-		c.Sleep(t - c.p.Elapsed())
-	}
-}
-
-// runFinalOperations does one operation of each kind until it succeeds, and then reads each key that the client has used: what was lost shows
-// there.
-func (c *client) runFinalOperations(number int, ops []nemesis.Op) {
-	key := "a"
-	if len(ops) > 0 {
-		key = ops[0].Key
-	}
-	last := 1_000_000 * number // no operation of the plan has such a value
-	newOp := func(kind string) nemesis.Op {
-		last++
-		return nemesis.Op{Client: number, Kind: kind, Key: key, Value: fmt.Sprintf("v%d", last), Arg: "nothing"}
-	}
-	for _, kind := range slices.Sorted(maps.Keys(c.world.Clients.Operations)) {
-		for !c.runOperation(newOp(kind), forGood) {
-			c.moveOn() // a server that stays cut off may take each write, and never learn what became of it
-		}
-	}
-	for _, kind := range c.world.Clients.model().operations {
-		if _, asked := c.world.Clients.Operations[kind.Kind]; !asked || !kind.reads {
-			continue
-		}
-		seen := map[string]bool{}
-		for _, op := range ops {
-			if !seen[op.Key] {
-				seen[op.Key] = true
-				c.runOperation(nemesis.Op{Client: number, Kind: kind.Kind, Key: op.Key}, forGood)
-			}
-		}
-	}
-	c.probeDeadEnds(newOp)
-	c.served = true
-}
-
-// probeDeadEnds retries at each server that has redirected to nowhere, until it no longer does. Other servers may hide such a
-// server from this client, but not from one that knows only its address.
-func (c *client) probeDeadEnds(newOp func(kind string) nemesis.Op) {
-	c.probing = true
-	for _, c.server = range c.run.Core() {
-		for _, kind := range slices.Sorted(maps.Keys(c.world.Clients.Operations)) {
-			for c.deadEnds[route{c.server, kind}] {
-				c.Sleep(time.Second)
-				c.runOperation(newOp(kind), 0)
-			}
-		}
-	}
-}
-
-// forGood is a deadline that does not come.
-const forGood = time.Duration(1<<63 - 1)
-
-// pause is how long a client waits before it asks the next server.
-const pause = 50 * time.Millisecond
-
-// runOperation does one operation, and reports whether it succeeded. It is asked for again only if it had no effect, or can have none.
-func (c *client) runOperation(op nemesis.Op, until time.Duration) bool {
-	kind := c.world.Clients.model().operation(op.Kind)
-	o := c.p.Op(kind.input(op))
-	for {
-		a, effect := c.sendRequest(kind, op)
-		if effect == done && kind.Arg != nil && a.found {
-			c.swapped()
-		}
-		switch {
-		case effect == done && kind.output == nil:
-			o.OK(nil)
-			return true
-		case effect == done:
-			o.OK(kind.output(op, a))
-			return true
-		case effect == unknown && !kind.reads:
-			o.Info()
-			return false
-		case c.p.Elapsed() >= until:
-			o.Fail()
-			return false
-		}
-		c.moveOn()
-	}
-}
-
-func (c *client) moveOn() {
-	c.server = c.server%sim.NodeID(len(c.world.Nodes)) + 1
-	c.Sleep(pause)
-}
-
-// effect is what is known of a request.
-type effect int
-
-const (
-	none    effect = iota // it had no effect, and will have none
-	unknown               // nobody knows
-	done
-)
-
-// sendRequest makes one attempt at an operation, and interprets the response.
-func (c *client) sendRequest(kind *operation, op nemesis.Op) (answer, effect) {
-	request := c.world.Clients.Operations[op.Kind]
-	r, err := request.buildRequest(c.world.Nodes[c.server-1].Name, kind, op)
-	if err != nil {
-		panic(fmt.Sprintf("world: %s: %v", op.Kind, err)) // Check has built one
-	}
-	response, err := c.followRedirects(r, kind.reads)
-	c.noteDeadEnd(op.Kind, err)
-	if err != nil {
-		c.told[c.server-1] = err.Error()
-		if errors.Is(err, tcp.ErrNotSent) {
-			return answer{}, none
-		}
-		return answer{}, unknown
-	}
-	absent := c.world.Clients.Absent
-	if absent == nil {
-		absent = Statuses{http.StatusNotFound}
-	}
-	body := strings.TrimSpace(string(response.Body))
-	c.told[c.server-1] = fmt.Sprintf("%d %s", response.Status, body)
-	switch status := response.Status; {
-	case status >= 200 && status < 300 && !kind.reads:
-		return answer{found: true}, done
-	case status >= 200 && status < 300:
-		a, err := request.parseResponse(kind, op.Key, body)
-		if err != nil {
-			c.run.Abort(c.world.errorAt("clients.operations."+op.Kind+".answer", "the response to %s %s was %d %s, which %v; "+
-				`say where the value is, for example: answer: {json: value}, or answer: {regexp: 'value=(\w*)'}`,
-				r.Method, r.URL.RequestURI(), status, excerpt(body), err))
-			return a, unknown
-		}
-		return a, done
-	case kind.finds && slices.Contains(absent, status):
-		return answer{}, done
-	case slices.Contains(c.world.Clients.Refused, status):
-		return answer{}, none
-	}
-	c.run.Contents.Add(unknownStatus+strconv.Itoa(response.Status), 1)
-	return answer{}, unknown
-}
-
-// excerpt is the beginning of a body, on one line.
-func excerpt(body string) string {
-	const most = 200
-	if body = strings.Join(strings.Fields(body), " "); len(body) > most {
-		body = strings.ToValidUTF8(body[:most], "") + "…"
-	}
-	return harness.Printable(body)
-}
-
-// route is a kind of operation at one server.
-type route struct {
-	server sim.NodeID
-	kind   string
-}
-
-// noteDeadEnd remembers whether the current server has redirected an operation to nowhere. A node outside the plan's core may stay
-// broken, so a redirect from or to such a node proves nothing.
-func (c *client) noteDeadEnd(kind string, err error) {
-	var d *deadEnd
-	inCore := func(id sim.NodeID) bool { return slices.Contains(c.run.Core(), id) }
-	c.deadEnds[route{c.server, kind}] = errors.As(err, &d) && inCore(c.server) && (d.target == sim.Nobody || inCore(d.target))
-}
-
-// diagnosis sums up the latest responses of the servers that must be healthy: which one the client tried last is chance.
-func (c *client) diagnosis() harness.Diagnosis {
-	var symptoms []string
-	for _, id := range c.run.Core() {
-		if told := c.told[id-1]; told != "" && (!c.probing || id == c.server) {
-			symptoms = append(symptoms, symptomOf(told))
-		}
-	}
-	slices.Sort(symptoms)
-	return harness.Diagnosis{Symptom: strings.Join(slices.Compact(symptoms), " | ")}
 }

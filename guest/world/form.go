@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/internal/yamlform"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
@@ -40,13 +41,15 @@ func worldForm() *form {
 		optional("independent_nodes", "The nodes are not expected to communicate with each other.", flagForm()),
 		optional("allow_panics", "Panics that are no finding: true for all, or rules.", panicsForm()),
 		optional("output", "Rules for the lines that programs print.", listForm(lineForm())),
-		optional("clients", "HTTP clients.", clientsForm()),
+		optional("clients", "Clients that run a workload, over HTTP or through a program.", clientsForm()),
 		optional("maelstrom", "A Maelstrom workload, in place of clients.", maelstromForm()),
 		optional("workload", "A client program, which exits with 0 if all responses were correct.", form{
 			Example: "{program: ./workload}", Fields: []field{
 				optional("program", "A main package, as for the nodes.", textForm("./workload")),
 				optional("args", "Its arguments.", wordsForm()),
 				optional("env", "Its environment variables.", envForm()),
+				optional("history", "The model by which to check the Jepsen history that it prints, as for seedbed check.", textForm("register")),
+				optional("consistency", "The level that the history must satisfy. Default: as for seedbed check.", textForm("snapshot-isolation")),
 			}}),
 		optional("faults", "The faults to inject.", faultsForm()),
 		optional("recovery", "How long the cluster may take to serve clients after the last fault. Default: 1m.", durationForm("2m")),
@@ -86,10 +89,19 @@ func panicsForm() form {
 }
 
 func clientsForm() form {
-	return form{Example: "{port: 8080, operations: {put: 'PUT /{key}', get: 'GET /{key}'}}", Fields: []field{
-		optional("port", "The port of the servers.", integerForm("8080", "a port", 0, 65535)),
-		optional("model", "The data type that the cluster implements. Default: keys.", choiceForm(modelNames())),
-		optional("operations", "The request of each operation of the model.", mapForm("{get: 'GET /keys/{key}'}", requestForm())),
+	operations := mapForm("{get: 'GET /keys/{key}'}, or with a program [get, put]", requestForm())
+	operations.Items = new(textForm("get"))
+	return form{Example: "{port: 8080, operations: {put: 'PUT /{key}', get: 'GET /{key}'}}, or {program: ./client}", Fields: []field{
+		optional("program", "A main package that calls sdk.Serve. It performs the operations in place of HTTP requests.", textForm("./client")),
+		optional("args", "Its arguments.", wordsForm()),
+		optional("env", "Its environment variables.", envForm()),
+		optional("port", "The HTTP port of the servers.", integerForm("8080", "a port", 0, 65535)),
+		optional("model", "The data type that the cluster implements; with a program, several may run side by side. Default: keys.",
+			orList(choiceForm(workload.Names()))),
+		optional("consistency", "The level that the cluster guarantees. Default: the model's strongest.", orList(textForm("eventual"))),
+		optional("sessions", "With client, session guarantees last when a client moves to another node. Default: node.", choiceForm(sessionScopes)),
+		optional("lease", "How long a lock is held for certain after it was requested. Default: until it is released.", durationForm("2s")),
+		optional("operations", "The HTTP request of each operation, or the names of those that the program performs.", operations),
 		optional("refused", "Statuses which guarantee that a request had no effect.", statusesForm()),
 		optional("absent", "Statuses for a missing key or a failed comparison. Default: 404.", statusesForm()),
 		optional("timeout", "Timeout of a request. Default: 5s.", durationForm("5s")),

@@ -77,7 +77,7 @@ var malformed = map[string]string{
 	head + "allow_panics: disk":                             `line 3: allow_panics: "disk" is neither true nor false; for example: allow_panics: true, or {excuse: disk}`,
 	head + "clients: {port: 70000}":                         `line 3: clients.port: "70000" is not a port from 0 to 65535`,
 	head + "clients: {refused: [503, 99]}":                  `line 3: clients.refused[1]: "99" is not an HTTP status`,
-	head + "clients: {model: x}":                            `line 3: clients.model: "x" is unknown; the choices are: keys, lists, set, counter`,
+	head + "clients: {model: x}":                            `line 3: clients.model: "x" is unknown; the choices are: keys, register, lists`,
 	clients + "    get: /x":                                 `line 6: clients.operations.get: "/x" is not a method and a path; for example: get: PUT /keys/{key}`,
 	clients + "    get: {answer: x}":                        `line 6: clients.operations.get.request: missing`,
 	head + "maelstrom:\n  workload: echo\n  level: 1":       "line 5: maelstrom.level: unknown field",
@@ -116,7 +116,7 @@ var senseless = map[string]string{
 
 	head + "clients: {operations: {get: GET /x}}":                                "line 3: clients.port: missing",
 	clients + "    take: GET /x":                                                 "line 6: clients.operations.take: the model keys has no such operation; its operations are: get, put,",
-	clients + "    get: GET /keys/{id}":                                          "line 6: clients.operations.get: {id} is not a placeholder here; use {key} (the placeholders are {key}, {value}",
+	clients + "    get: GET /keys/{id}":                                          "line 6: clients.operations.get: {id} is not a placeholder here; use {key}",
 	clients + "    get: GET /{key}/{value}":                                      "line 6: clients.operations.get: {value} is not a placeholder here",
 	clients + "    get: GET /%zz":                                                `line 6: clients.operations.get: "GET /%zz" is not a valid method and path`,
 	clients + "    cas: PUT /{key}":                                              "line 6: clients.operations.cas: the request never sends {old}",

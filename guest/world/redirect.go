@@ -27,10 +27,10 @@ type deadEnd struct {
 func (d *deadEnd) Error() string { return fmt.Sprintf("a redirect to %s: %v", d.location, d.cause) }
 func (d *deadEnd) Unwrap() error { return tcp.ErrNotSent }
 
-// followRedirects sends a request to the client's current server, and to the servers that it is redirected to.
-func (c *client) followRedirects(r *http.Request, reads bool) (*tcp.Response, error) {
-	at := tcp.Addr{Node: c.server, Port: c.world.Clients.Port}
-	response, err := c.Do(at.Node, at.Port, r, c.timeout)
+// followRedirects sends a request to a node, and to the servers that it is redirected to.
+func (c *httpTransport) followRedirects(node sim.NodeID, r *http.Request, reads bool) (*tcp.Response, error) {
+	at := tcp.Addr{Node: node, Port: c.world.Clients.Port}
+	response, err := c.Do(at.Node, at.Port, r, c.world.Clients.timeout())
 	for hops := 0; err == nil && isRedirect(response, r.Method, reads); hops++ {
 		location, from := response.Header.Get("Location"), at.Node
 		if hops == mostRedirects {
@@ -39,7 +39,7 @@ func (c *client) followRedirects(r *http.Request, reads bool) (*tcp.Response, er
 		if r, at, err = c.world.followRedirect(r, at, location, response.Status); err != nil {
 			return nil, &deadEnd{location, sim.Nobody, err}
 		}
-		if response, err = c.Do(at.Node, at.Port, r, c.timeout); errors.Is(err, tcp.ErrNotSent) {
+		if response, err = c.Do(at.Node, at.Port, r, c.world.Clients.timeout()); errors.Is(err, tcp.ErrNotSent) {
 			return nil, &deadEnd{location, at.Node, err}
 		}
 		c.run.Contents.Add("redirects followed", 1)

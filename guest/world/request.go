@@ -14,16 +14,40 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 )
 
+// listPlaceholders returns those that the request of an operation can use.
+func listPlaceholders(o *workload.Operation) []string {
+	list := []string{"{key}"}
+	switch {
+	case o.Kind == "txn":
+		return []string{"{txn}"}
+	case o.Kind == "transfer":
+		return []string{"{from}", "{to}", "{amount}"}
+	case o.Kind == "cas":
+		return append(list, "{value}", "{old}")
+	case o.Value:
+		return append(list, "{value}")
+	}
+	return list
+}
+
 // buildRequest fills in the placeholders of an operation's request.
-func (q Request) buildRequest(host string, kind *operation, op nemesis.Op) (*http.Request, error) {
-	fill := strings.NewReplacer("{key}", op.Key, "{value}", op.Value, "{old}", op.Arg)
-	inPath := strings.NewReplacer("{key}", url.PathEscape(op.Key), "{value}", url.QueryEscape(op.Value), "{old}", url.QueryEscape(op.Arg))
+func (q Request) buildRequest(host string, kind *workload.Operation, op *workload.Request) (*http.Request, error) {
+	steps, _ := json.Marshal(op.Steps) // strings always encode
+	texts := []string{"{key}", op.Key, "{from}", op.Key, "{value}", op.Value, "{old}", op.Old, "{to}", op.To,
+		"{amount}", strconv.FormatInt(op.Amount, 10), "{txn}", string(steps)}
+	escaped := slices.Clone(texts)
+	for i := 1; i < len(escaped); i += 2 {
+		escaped[i] = strings.ReplaceAll(url.QueryEscape(texts[i]), "+", "%20") // right in a path and in a query
+	}
+	fill, inPath := strings.NewReplacer(texts...), strings.NewReplacer(escaped...)
 	body := q.Body
-	if body == "" && kind.Value && !strings.Contains(q.Path, "{value}") {
-		body = "{value}"
+	for _, payload := range []string{"{value}", "{txn}"} {
+		if body == "" && slices.Contains(listPlaceholders(kind), payload) && !strings.Contains(q.Path, payload) {
+			body = payload
+		}
 	}
 	r, err := http.NewRequest(q.Method, "http://"+host+inPath.Replace(q.Path), strings.NewReader(fill.Replace(body)))
 	if err != nil {
@@ -53,7 +77,7 @@ func (e Extract) isSet() bool { return e.JSON != "" || e.Regexp.Regexp != nil }
 
 // parseResponse finds the value in the body of a successful read. Clients never write an empty value, so that means absent. An error
 // completes the sentence "the body …".
-func (q Request) parseResponse(kind *operation, key, body string) (answer, error) {
+func (q Request) parseResponse(kind *workload.Operation, key, body string) (workload.Result, error) {
 	text, err := strings.TrimSpace(body), error(nil)
 	switch {
 	case text == "":
@@ -63,9 +87,9 @@ func (q Request) parseResponse(kind *operation, key, body string) (answer, error
 		text, err = applyTemplate(strings.ReplaceAll(q.Answer, "{key}", key), text)
 	}
 	if text == "" || text == "null" || err != nil { // a nil slice or pointer, as encoding/json writes it
-		return answer{}, err
+		return workload.Result{OK: true}, err
 	}
-	return answer{text, true}, kind.fits(text)
+	return parseResult(kind.Returns, text)
 }
 
 func applyTemplate(template, body string) (string, error) {
@@ -134,26 +158,36 @@ func capture(pattern *regexp.Regexp, key, body string) (text string, found bool)
 	return cmp.Or(groups[1:]...), true
 }
 
-// The following tell a response in an undeclared format from a wrong value. Anything else is left to the checker: a corrupted
-// value is a finding.
-
-func fitsValue(text string) error {
-	if strings.ContainsAny(text[:1], `{["`) && json.Valid([]byte(text)) {
-		return errors.New("holds JSON where a plain value is expected")
+// parseResult tells a response in an undeclared format from a wrong value. Anything else is left to the checker: a corrupted value
+// is a finding.
+func parseResult(shape workload.Shape, text string) (result workload.Result, err error) {
+	result.OK = true
+	switch isJSON := json.Valid([]byte(text)); shape {
+	case workload.Number, workload.Token:
+		if result.Number, err = strconv.ParseInt(text, 10, 64); err != nil && shape == workload.Number {
+			return result, errors.New("holds no integer where the count is expected")
+		}
+	case workload.Balances:
+		if json.Unmarshal([]byte(text), &result.Balances) != nil {
+			return result, errors.New(`is not a JSON object of balances, such as {"a": 5, "b": -5}`)
+		}
+	case workload.Reads:
+		var reads []json.RawMessage
+		if json.Unmarshal([]byte(text), &reads) != nil {
+			return result, errors.New("is not a JSON array with a value for each read")
+		}
+		for _, read := range reads {
+			value, _ := lookUpJSON(read, ".")
+			result.Values = append(result.Values, value)
+		}
+	case workload.Elements:
+		if result.Value = text; isJSON && strings.Contains(text, "{") {
+			return result, errors.New("holds a JSON object where a list of values is expected")
+		}
+	default:
+		if result.Value = text; isJSON && strings.ContainsAny(text[:1], `{["`) {
+			return result, errors.New("holds JSON where a plain value is expected")
+		}
 	}
-	return nil
-}
-
-func fitsElements(text string) error {
-	if strings.Contains(text, "{") && json.Valid([]byte(text)) {
-		return errors.New("holds a JSON object where a list of values is expected")
-	}
-	return nil
-}
-
-func fitsNumber(text string) error {
-	if _, err := strconv.Atoi(text); err != nil {
-		return errors.New("holds no integer where the count is expected")
-	}
-	return nil
+	return result, nil
 }

@@ -8,13 +8,14 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // A sweep whose runs exercised nothing is no pass. Runs count the evidence under the names below, and review reads the sums.
 const (
 	workloadConnects = "the workload reaches a node"
-	casSwaps         = "a cas swaps"
+	clientConnects   = "the client program reaches a node"
 
 	unknownStatus    = "unknown outcome: HTTP " // and the status
 	recoveredMessage = "recovered panic: "      // and its symptom
@@ -103,29 +104,29 @@ func (w *World) reviewRules(t *harness.Tally, never []string) (remarks []harness
 func (w *World) reviewClients(t *harness.Tally, never []string) (remarks []harness.Remark) {
 	c := w.Clients
 	switch {
-	case c.Body != nil || len(c.Operations) == 0 && c.Port == 0:
+	case c.Body != nil || !c.runWorkload() && c.Port == 0:
 		return nil
-	case len(c.Operations) == 0:
+	case !c.runWorkload():
 		return []harness.Remark{{Fails: t.Seeds >= harness.MinSeeds, Summary: "clients have no operations",
 			Detail: w.describeField("clients") + ": there is a port but no operations, so no client ran"}}
 	}
-	has := func(is func(o operation) bool) bool {
-		return slices.ContainsFunc(c.model().operations, func(o operation) bool {
-			_, used := c.Operations[o.Kind]
-			return used && is(o)
-		})
-	}
 	at := w.describeField("clients.operations")
-	if !has(func(o operation) bool { return !o.reads && !o.finds }) { // a delete or a cas needs something to be there
-		remarks = append(remarks, harness.Remark{Fails: true, Summary: "nothing was written",
-			Detail: at + ": no operation stores a value, so the history checks nothing; add a put, an append or an add"})
-	} else if slices.Contains(never, casSwaps) {
-		remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: "no cas succeeded",
-			Detail: at + ": every cas was answered with an absent status; check its request"})
+	for _, selected := range c.selection() {
+		if !slices.ContainsFunc(selected.Offered, func(o *workload.Operation) bool { return o.Stores }) {
+			remarks = append(remarks, harness.Remark{Fails: true, Summary: "nothing was written",
+				Detail: at + ": no operation stores a value, so the history checks nothing; add a put, an append or an add"})
+		} else if selected.Offers("cas") && slices.Contains(never, workload.CASSucceeds) {
+			remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: "no cas succeeded",
+				Detail: at + ": no cas ever swapped; check its request, or that the client program sets Result.OK"})
+		}
+		if !slices.ContainsFunc(selected.Offered, func(o *workload.Operation) bool { return o.Output != nil }) {
+			remarks = append(remarks, harness.Remark{Summary: "nothing was read",
+				Detail: at + ": no operation reads, so only availability is checked; add a get or a read"})
+		}
 	}
-	if !has(func(o operation) bool { return o.reads || o.Arg != nil }) {
-		remarks = append(remarks, harness.Remark{Summary: "nothing was read",
-			Detail: at + ": no operation reads, so only availability is checked; add a get or a read"})
+	if slices.Contains(never, clientConnects) {
+		remarks = append(remarks, harness.Remark{Fails: true, Summary: "the client never reached a node",
+			Detail: w.describeField("clients.program") + ": the program never connected to a node, so it tested nothing; it should ask op.Node"})
 	}
 	return append(remarks, remarkOnCounts(t, unknownStatus, "unknown outcomes", "clients took these HTTP statuses for unknown outcomes; "+
 		"list a status under clients.refused if it guarantees that the request had no effect")...)

@@ -51,6 +51,9 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		emitAssertions(program.Program, &nodes[i])
 	}
 	c := cluster{program: program, workload: workload, nodes: nodes}
+	if c.client, err = w.openClient(ctx, inputs, progress); err != nil {
+		return nil, err
+	}
 	c.awaitsSetup = assertions.CanCompleteSetup(program.Program)
 	if workload != nil {
 		c.workloadOptions = w.workloadOptions(workload.Program)
@@ -71,9 +74,11 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	}
 	if w.Maelstrom.Workload != "" {
 		s.Judge = w.Maelstrom.Judge
-	} else if len(w.Clients.Operations) > 0 {
-		m := w.Clients.model()
-		s.Linear, s.Judge = m.linear, m.judge
+	} else {
+		s.Linear, s.Judge = w.Clients.linearModel(), judgeClients
+	}
+	if w.Workload.History != "" {
+		s.Judge = w.checkHistory
 	}
 	if w.Filesystem == posixRules {
 		ext4 := *s
@@ -90,7 +95,8 @@ type cluster struct {
 	nodes           []guest.Options
 	workload        *openedProgram // may be nil
 	workloadOptions guest.Options
-	awaitsSetup     bool // one of the programs can call SetupComplete
+	client          *clientProgram // may be nil
+	awaitsSetup     bool           // one of the programs can call SetupComplete
 }
 
 // onExt4 returns the cluster with ext4's durability rules.
@@ -227,15 +233,7 @@ func (w *World) faultSpace() nemesis.Space {
 			s.Faults[i].MayLast = s.Faults[i].Kind == "kill"
 		}
 	}
-	if len(w.Clients.Operations) > 0 && !w.Clients.hasKeys() {
-		s.Keys = s.Keys[:1]
-	}
-	for _, name := range slices.Sorted(maps.Keys(w.Clients.Operations)) {
-		s.OpKinds = append(s.OpKinds, w.Clients.model().operation(name).OpKind)
-	}
-	if len(s.OpKinds) == 0 && w.Clients.Body == nil {
-		s.Clients, s.Ops = nemesis.Range[int]{}, nemesis.Range[int]{}
-	}
+	w.Clients.addOperations(&s)
 	return s
 }
 
@@ -260,8 +258,10 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	switch {
 	case bench != nil:
 		await("clients are served", withCause(running, bench.Build()))
-	case len(w.Clients.Operations) > 0 || w.Clients.Body != nil:
-		await("clients are served", withCause(running, w.addClients(r, contact)))
+	case w.Clients.Body != nil:
+		await("clients are served", withCause(running, w.addClientBodies(r)))
+	case w.Clients.runWorkload():
+		await("clients are served", withCause(running, w.addClients(r, c.client, contact)))
 	}
 	if c.workload != nil {
 		expectAssertions(r, c.workload.assertions)

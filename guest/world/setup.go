@@ -29,13 +29,3 @@ func (w *World) awaitSetup(r *harness.Run, running harness.Progress, loopback *l
 		}
 	})
 }
-
-// waitForSetup returns once the plan has begun, with the time at which it did.
-func (c *client) waitForSetup() time.Duration {
-	for {
-		if took, complete := c.run.SetupTime(); complete {
-			return took
-		}
-		c.Sleep(pause)
-	}
-}

@@ -20,6 +20,9 @@ type Workload struct {
 	Program string            `yaml:"program"` // as World.Program
 	Args    Words             `yaml:"args"`
 	Env     map[string]string `yaml:"env"`
+	// History, if set, is the model by which the Jepsen history that the program prints is checked, as for seedbed check.
+	History     string `yaml:"history"`
+	Consistency string `yaml:"consistency"` // of such a history
 }
 
 // openedProgram is a program that is ready to run, with the assertions that it is known to make.
@@ -56,6 +59,9 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 	countContact := r.Situation(workloadConnects)
 	o.Contact = func(sim.NodeID) { countContact() }
 	o.Line = func(env sim.Env, line string) {
+		if w.Workload.History != "" {
+			stateOf(r).printed.addLine(env, line)
+		}
 		said = line
 		panics.add(line)
 		w.handleOutputLine(env, line)
@@ -69,13 +75,7 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 		}
 		ended = true
 		content.Check(end.Code == 0, func() string {
-			why := cmp.Or(end.Why, said)
-			d := harness.Diagnosis{Symptom: symptomOf(why)}
-			if p := panics.takePanic(end); p != nil {
-				why, d = p.message, p.diagnosis()
-			}
-			r.Diagnose(d)
-			return fmt.Sprintf("it exited with code %d after printing: %s%s", end.Code, why, loopback.explain())
+			return fmt.Sprintf("it exited with code %d after printing: %s%s", end.Code, diagnoseExit(r, end, &panics, said), loopback.explain())
 		})
 	})
 	return harness.Progress{
@@ -85,4 +85,15 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 			return "its last output: " + said
 		},
 	}
+}
+
+// diagnoseExit diagnoses the failure of a program that is no server, and returns the line that tells why it ended.
+func diagnoseExit(r *harness.Run, end guest.Ended, panics *panicLog, lastLine string) string {
+	if p := panics.takePanic(end); p != nil {
+		r.Diagnose(p.diagnosis())
+		return p.message
+	}
+	why := cmp.Or(end.Why, lastLine)
+	r.Diagnose(harness.Diagnosis{Symptom: symptomOf(why)})
+	return why
 }

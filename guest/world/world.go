@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/yamlform"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -87,13 +88,24 @@ type Line struct {
 	OneNode string `yaml:"one_node"`
 }
 
-// Clients ask over HTTP.
+// Clients run a workload against the nodes, over HTTP or through a program.
 type Clients struct {
+	// Program, if set, is a main package that calls sdk.Serve. It performs the operations in place of HTTP requests.
+	Program string            `yaml:"program"`
+	Args    Words             `yaml:"args"`
+	Env     map[string]string `yaml:"env"`
+
 	Port uint16 `yaml:"port"`
-	// Model is what the cluster is for its clients: "keys", a key-value store, unless it is "lists", "set" or "counter". All are judged as if
-	// one operation were handled at a time.
+	// Model is the data type that the cluster implements, "keys" by default; docs/reference/workloads.md lists them. With a Program,
+	// it may be several, separated by commas.
 	Model string `yaml:"model"`
-	// Operations by their names: get, put, append, delete and cas of keys; append and read of lists; add and read of sets and counters.
+	// Consistency is the level that the cluster guarantees; the default is the model's strongest. It may be several, as Model.
+	Consistency string `yaml:"consistency"`
+	// Sessions is "client" if session guarantees last when a client moves to another node. By default they hold per "node".
+	Sessions string `yaml:"sessions"`
+	// Lease is how long a lock is held for certain after it was requested; 0 means until it is released.
+	Lease time.Duration `yaml:"lease"`
+	// Operations are those of the model that the cluster offers, by name. With a Program, the requests are unused, and none means all.
 	Operations map[string]Request `yaml:"operations"`
 	// Body, if set, is what each client does instead. It returns once the cluster has served it after all faults. Whoever sets it gives
 	// the scenario its Space.OpKinds and its Judge, if it has any.
@@ -154,3 +166,8 @@ func (w *World) hosts() map[string]sim.NodeID {
 
 // Pattern is a regular expression.
 type Pattern struct{ *regexp.Regexp }
+
+// names returns the name of each element of a list.
+func names[T any](list []T, name func(T) string) (all []string) {
+	return append(all, collect.Map(list, name)...) // nil if there are none
+}

@@ -154,10 +154,9 @@ func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
 
 // scenarioOfServers has servers in Go in place of the world's program, and no faults.
 func scenarioOfServers(w *World, servers func(sim.NodeID) sim.Node) *harness.Scenario {
-	m := w.Clients.model()
-	s := &harness.Scenario{Name: w.Name, Space: w.faultSpace(), Tail: tail, Linear: m.linear, Judge: m.judge, Build: func(r *harness.Run) {
+	s := &harness.Scenario{Name: w.Name, Space: w.faultSpace(), Tail: tail, Judge: judgeClients, Build: func(r *harness.Run) {
 		r.AddServers(servers)
-		served := w.addClients(r, w.watchContacts(r))
+		served := w.addClients(r, nil, w.watchContacts(r))
 		served.Budget = time.Minute
 		r.Liveness("clients are served", served)
 	}}
@@ -264,7 +263,7 @@ func TestAClientInGo(t *testing.T) {
 	}
 	s := &harness.Scenario{Name: "go", Space: w.faultSpace(), Tail: tail, Linear: checkers.KVModel, Build: func(r *harness.Run) {
 		r.AddServers(serve(store{}, 1, nil))
-		served := w.addClients(r, w.watchContacts(r))
+		served := w.addClientBodies(r)
 		served.Budget = time.Minute
 		r.Liveness("clients are served", served)
 	}}

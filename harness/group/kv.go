@@ -5,6 +5,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
@@ -13,29 +14,24 @@ import (
 // does one operation at a time. replicated.NewKV is its machine.
 func KV(name, doc string, p Protocol) *harness.Scenario {
 	s := Service{Protocol: p, Op: KVOp, Tail: appendAndRead}.Scenario(name, doc,
-		nemesis.OpKind{Kind: "read", Weight: 3, Key: true}, // by ReadIndex
-		nemesis.OpKind{Kind: "get", Weight: 2, Key: true},  // through the log
-		nemesis.OpKind{Kind: "put", Weight: 3, Key: true, Value: true},
-		nemesis.OpKind{Kind: "append", Weight: 2, Key: true, Value: true},
-		nemesis.OpKind{Kind: "cas", Weight: 2, Key: true, Value: true, Arg: earlierValue},
-		nemesis.OpKind{Kind: "delete", Weight: 1, Key: true},
+		workload.Register.Operation("read").Weighted(3), // by ReadIndex
+		kvOperations[replicated.KVGet].Weighted(2),      // through the log
+		kvOperations[replicated.KVPut].Weighted(3),
+		kvOperations[replicated.KVAppend].OpKind,
+		kvOperations[replicated.KVCAS].OpKind,
+		kvOperations[replicated.KVDelete].OpKind,
 	)
-	s.Judge, s.Linear, s.Form = sawKeys, checkers.KVModel, kvForm
+	s.Judge, s.Linear, s.Form = sawKeys, workload.Keys.Linear, kvForm
 	return s
 }
 
-// earlierValue makes a cas expect, more often than not, what an earlier operation wrote to its key.
-func earlierValue(op nemesis.Op, earlier []nemesis.Op, below func(n int) int) string {
-	if pick := below(8); pick > 0 {
-		for i := len(earlier) - 1; i >= 0; i-- {
-			if e := earlier[i]; e.Key == op.Key && e.Value != "" {
-				if pick--; pick == 0 || e.Kind == "put" {
-					return e.Value
-				}
-			}
-		}
-	}
-	return "nothing"
+// kvOperations are the operations of the workload, by the kinds of the model's messages.
+var kvOperations = [...]*workload.Operation{
+	replicated.KVGet:    workload.Keys.Operation("get"),
+	replicated.KVPut:    workload.Keys.Operation("put"),
+	replicated.KVAppend: workload.Keys.Operation("append"),
+	replicated.KVCAS:    workload.Keys.Operation("cas"),
+	replicated.KVDelete: workload.Keys.Operation("delete"),
 }
 
 // KVOp is the operation of a key-value store for one of a plan.
@@ -82,28 +78,19 @@ func appendAndRead(client, second int, ops []nemesis.Op) nemesis.Op {
 
 func kvForm(input, output any) (any, any) {
 	op := input.(replicated.KVOp)
+	o, request := kvOperations[op.Kind], workload.Request{Key: op.Key, Value: op.Value, Old: op.Old}
 	res, ended := output.(replicated.KVResult)
-	switch op.Kind {
-	case replicated.KVGet:
-		if ended {
-			output = checkers.Value{Text: res.Value, Found: res.OK}
-		}
-		return checkers.Get{Key: op.Key}, output
-	case replicated.KVPut:
-		return checkers.Put{Key: op.Key, Text: op.Value}, nil
-	case replicated.KVAppend:
-		return checkers.Append{Key: op.Key, Text: op.Value}, nil
-	case replicated.KVCAS:
-		if ended {
-			output = checkers.Swapped(res.OK)
-		}
-		return checkers.CAS{Key: op.Key, From: op.Old, To: op.Value}, output
+	switch {
+	case ended && op.Kind == replicated.KVGet:
+		output = checkers.Value{Text: res.Value, Found: res.OK} // unlike a real store, a model tells an empty value from none
+	case ended && op.Kind == replicated.KVDelete:
+		output = checkers.Deleted(res.OK) // and whether a delete found its key
+	case ended && op.Kind == replicated.KVCAS:
+		output = checkers.Swapped(res.OK)
 	default:
-		if ended {
-			output = checkers.Deleted(res.OK)
-		}
-		return checkers.Delete{Key: op.Key}, output
+		output = nil
 	}
+	return o.Input(&request), output
 }
 
 // sawKeys is sawInfo, and tells what operations have found at their keys.

@@ -1,0 +1,162 @@
+package world
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/histories"
+	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/workload"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// printedHistory collects the entries of a Jepsen history among the lines that a workload prints. Package histories checks their text.
+// Each operation also enters the run's own history, so that stories and pages can show it.
+type printedHistory struct {
+	text     strings.Builder
+	lastLine string
+	ops      []*sim.Op          // in order of invocation, as histories.History.Ops
+	pending  map[string]*sim.Op // by process
+}
+
+// printedOp is an operation of a printed history, or its result, as the program wrote it.
+type printedOp struct{ Text string }
+
+func (o printedOp) String() string { return o.Text }
+
+var (
+	// entryText allows a prefix before an entry in JSON or EDN, such as the timestamp of package log.
+	entryText = regexp.MustCompile(`\{.*(?:"type" *: *":?|:type +:)(?:invoke|ok|fail|info)\b.*\}`)
+	ednField  = regexp.MustCompile(`:(type|process|f) +:?([^\s,}]+)`)
+	ednValue  = regexp.MustCompile(`:value +(\[.*\]|#?\{.*\}|"[^"]*"|[^\s,}]+)`)
+)
+
+// parseEntry returns the fields of an entry as text.
+func parseEntry(entry string) map[string]string {
+	fields := map[string]string{}
+	var object map[string]json.RawMessage
+	if json.Unmarshal([]byte(entry), &object) == nil {
+		for _, name := range []string{"type", "process", "f", "key", "value"} {
+			fields[name] = strings.TrimPrefix(strings.Trim(string(object[name]), `"`), ":")
+		}
+		return fields
+	}
+	for _, match := range slices.Backward(ednField.FindAllStringSubmatch(entry, -1)) { // the first of a name counts
+		fields[match[1]] = match[2]
+	}
+	if match := ednValue.FindStringSubmatch(entry[:len(entry)-1]); match != nil {
+		fields["value"] = match[1]
+	}
+	return fields
+}
+
+func (h *printedHistory) addLine(env sim.Env, line string) {
+	h.lastLine = line
+	entry := entryText.FindString(line)
+	if entry == "" {
+		return
+	}
+	h.text.WriteString(entry + "\n")
+	fields := parseEntry(entry)
+	process, value := fields["process"], fields["value"]
+	if process == "nemesis" {
+		return
+	}
+	op := h.pending[process]
+	switch {
+	case fields["type"] == "invoke":
+		if value == "null" || value == "nil" {
+			value = ""
+		}
+		op = sim.Invoke(env, printedOp{excerpt("process " + process + " " + fields["f"] + " " + fields["key"] + " " + value)})
+		if h.ops = append(h.ops, op); h.pending == nil {
+			h.pending = map[string]*sim.Op{}
+		}
+		h.pending[process] = op
+	case op != nil:
+		outcome := map[string]sim.Outcome{"ok": sim.OK, "fail": sim.Fail}[fields["type"]]
+		sim.Complete(env, op, cmp.Or(outcome, sim.Info), printedOp{excerpt(value)})
+		delete(h.pending, process)
+	}
+}
+
+func (w *World) checkPrintedHistory() error {
+	l := w.Workload
+	switch {
+	case l.History == "" && l.Consistency != "":
+		return w.errorAt("workload.consistency", "it applies to a printed history; add its model, for example: history: list-append")
+	case l.History == "":
+		return nil
+	case l.Program == "":
+		return w.errorAt("workload.program", "missing; for example: program: ./workload")
+	case w.Clients.runWorkload() || w.Maelstrom.Workload != "":
+		return w.errorAt("workload.history", "the history would lack the writes of the other clients; remove either it or them")
+	}
+	model, err := histories.FindModel(l.History)
+	if err != nil {
+		return w.errorAt("workload.history", "%v", err)
+	}
+	if _, err := l.historyOptions(model); err != nil {
+		return w.errorAt("workload.consistency", "%v", err)
+	}
+	return nil
+}
+
+// checkHistory checks the history that the program has printed.
+func (w *World) checkHistory(r *harness.Run) {
+	h := &stateOf(r).printed
+	if h.text.Len() == 0 {
+		r.Abort(w.errorAt("workload.history", `the program printed no entry of a history, such as `+
+			`{"process": 0, "type": "invoke", "f": "read", "value": null}; its last output: %s`, cmp.Or(excerpt(h.lastLine), "nothing")))
+		return
+	}
+	model, _ := histories.FindModel(w.Workload.History) // Check has found it
+	options, _ := w.Workload.historyOptions(model)
+	read, result, err := histories.Check(strings.NewReader(h.text.String()), model, options)
+	if err != nil {
+		r.Abort(w.errorAt("workload.history", "the printed history, counting its entries as lines: %v", err))
+		return
+	}
+	if level := read.StrongestLevel(); level != "" && level != "none" {
+		result.Detail += workload.SuggestLevel(level)
+	}
+	result.Ops, result.Shown = h.findOps(read, result.Ops), h.findOps(read, result.Shown)
+	r.Checks.Add("the printed history is valid", result)
+}
+
+// findOps returns the run's operations for some of those that were read.
+func (h *printedHistory) findOps(read *histories.History, ops []*sim.Op) []*sim.Op {
+	if len(ops) == 0 || len(read.Ops) != len(h.ops) || slices.ContainsFunc(ops, func(op *sim.Op) bool { return op.ID >= len(h.ops) }) {
+		return nil // entries were merged or passed over, so numbers do not correspond
+	}
+	return collect.Map(ops, func(op *sim.Op) *sim.Op { return h.ops[op.ID] })
+}
+
+// historyOptions selects the level of the check, by the names that clients.consistency has.
+func (l Workload) historyOptions(model *histories.Model) (histories.Options, error) {
+	o := histories.Options{Level: checkers.StrictSerializable}
+	like := workload.Keys
+	switch {
+	case l.Consistency == "":
+		return o, nil
+	case model.HasConsistencyLevels():
+		o.Consistency = l.Consistency
+	case slices.Contains(model.Options, "level"):
+		like = workload.ListAppend
+	default:
+		return o, fmt.Errorf("the model %s has no levels; remove this", model.Name)
+	}
+	if _, err := workload.Select(workload.Choices{Models: []string{like.Name}, Levels: []string{l.Consistency}}); err != nil {
+		return o, err
+	}
+	if like == workload.ListAppend {
+		o.Level -= checkers.Level(slices.IndexFunc(like.Levels, func(level workload.Level) bool { return level.Name == l.Consistency }))
+	}
+	return o, nil
+}

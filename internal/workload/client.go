@@ -1,0 +1,169 @@
+package workload
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// Client performs one operation at a time, and moves on to the next node when an attempt fails.
+type Client struct {
+	Number int // from 1
+
+	clients   *Clients
+	proc      *sim.Proc
+	transport Transport
+
+	workload *Selected     // of the current operation
+	deadline time.Duration // after which an operation is not retried
+	round    int           // of final reads, while it makes them
+	node     sim.NodeID
+	session  int
+	values   int // that NewValue has returned
+	credit   int // so many more final reads count as progress: a queue that never empties must not keep a run going
+
+	latest    Request
+	replies   map[sim.NodeID]string // the latest of each node
+	misrouted map[route]bool        // by the latest attempt
+	pinned    bool                  // it waits for the current node to stop misrouting
+	served    bool
+}
+
+// route is a kind of operation at one node.
+type route struct {
+	node      sim.NodeID
+	operation *Operation
+}
+
+const (
+	retryPause = 50 * time.Millisecond
+	noDeadline = time.Duration(math.MaxInt64)
+)
+
+// runPlan performs the client's operations of the plan, each at its time, until the faults are over.
+func (c *Client) runPlan(ops []nemesis.Op) {
+	run := c.clients.run
+	start, complete := run.SetupTime()
+	for ; !complete; start, complete = run.SetupTime() {
+		c.Sleep(retryPause)
+	}
+	servers := c.clients.Servers()
+	c.moveTo(servers[(c.Number-1)%len(servers)])
+	c.deadline = time.Duration(run.QuietFrom())
+	for _, op := range ops {
+		if c.sleepUntil(start + op.At); c.proc.Elapsed() >= c.deadline {
+			break
+		}
+		var o *Operation
+		c.workload, o = c.clients.Workloads.findOperation(op.Kind)
+		c.perform(o, op)
+	}
+	c.sleepUntil(c.deadline)
+}
+
+// perform carries out an operation of the current workload, and reports whether it succeeded.
+func (c *Client) perform(o *Operation, op nemesis.Op) bool {
+	if o.Perform != nil {
+		return o.Perform(c, o.Request(op))
+	}
+	_, outcome := c.Call(o.Request(op))
+	return outcome == sim.OK
+}
+
+// Call makes one operation of the history. It retries only what had no effect, or can have none.
+func (c *Client) Call(r Request) (Result, sim.Outcome) {
+	cs, o := c.clients, c.workload.Operation(r.Kind)
+	r.Model, r.Client = c.workload.Name, c.Number
+	if o.Key {
+		cs.noteKey(c.workload, r.Key)
+	}
+	if !slices.Contains(cs.Servers(), c.node) { // it has left the cluster
+		c.MoveOn()
+	}
+	op, rec := c.proc.Op(o.Input(&r)), &record{workload: c.workload, round: c.round}
+	id, _ := op.Number() // a client syncs nothing, so its operations begin at once
+	cs.records[id], c.latest = rec, r
+	for {
+		rec.session, rec.node = c.session, c.node
+		reply := c.transport.Attempt(c.node, o, &r)
+		c.replies[c.node], c.misrouted[route{c.node, o}] = reply.Text, reply.Misrouted
+		switch {
+		case reply.Outcome == sim.OK:
+			if c.credit > 0 {
+				c.credit--
+				cs.progress++
+			}
+			return reply.Result, c.complete(op, o, &r, &reply.Result)
+		case reply.Outcome == sim.Info && !o.ReadOnly:
+			op.Info()
+			return Result{}, sim.Info
+		case c.proc.Elapsed() >= c.deadline:
+			op.Fail()
+			return Result{}, sim.Fail
+		}
+		c.MoveOn()
+	}
+}
+
+// complete records the result of an operation that succeeded.
+func (c *Client) complete(op sim.Operation, o *Operation, r *Request, result *Result) sim.Outcome {
+	if o.Output == nil {
+		op.OK(nil)
+		return sim.OK
+	}
+	output, err := o.Output(r, result)
+	if err != nil {
+		c.clients.Malformed(r, err)
+		op.Info()
+		return sim.Info
+	}
+	if o == compareAndSet && result.OK {
+		c.clients.countSwap()
+	}
+	op.OK(output)
+	return sim.OK
+}
+
+// CallUntilOK repeats an idempotent request, each time as a new operation of the history.
+func (c *Client) CallUntilOK(r Request) Result {
+	for {
+		if result, outcome := c.Call(r); outcome == sim.OK {
+			return result
+		}
+		c.MoveOn()
+	}
+}
+
+// MoveOn pauses, and selects the next node.
+func (c *Client) MoveOn() {
+	servers := c.clients.Servers()
+	c.moveTo(servers[(slices.Index(servers, c.node)+1)%len(servers)])
+	c.Sleep(retryPause)
+}
+
+func (c *Client) moveTo(node sim.NodeID) {
+	if c.session == 0 || node != c.node && !c.clients.Roaming {
+		c.clients.sessions++
+		c.session = c.clients.sessions
+	}
+	c.node = node
+}
+
+// NewValue returns a value that no other operation of the run has.
+func (c *Client) NewValue() string {
+	c.values++
+	return fmt.Sprintf("v%d", 1_000_000*c.Number+c.values)
+}
+
+// Sleep waits in virtual time.
+func (c *Client) Sleep(d time.Duration) {
+	if d > 0 {
+		c.transport.Sleep(d)
+	}
+}
+
+func (c *Client) sleepUntil(t time.Duration) { c.Sleep(t - c.proc.Elapsed()) }

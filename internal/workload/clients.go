@@ -1,0 +1,99 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// Config describes the clients of a run.
+type Config struct {
+	Workloads Selection
+	// Connect returns the transport of a client, which is numbered from 1. It may block until the system is ready.
+	Connect func(p *sim.Proc, client int) Transport
+	// Servers returns the nodes that clients may use now, and Healthy those that must serve them in the end. Neither is empty.
+	Servers, Healthy func() []sim.NodeID
+	// Malformed is told of a result that does not fit its request; err completes the sentence "the result …".
+	Malformed func(r *Request, err error)
+
+	// Grace and Recovery are those of the wait until clients are served. Replicas must agree within their sum after the faults.
+	Grace, Recovery time.Duration
+	// Lease is how long a lock is held for certain after it was requested; 0 means until it is released.
+	Lease time.Duration
+	// Roaming sessions last across nodes, as with a client library that carries a token. Others end when the client moves on.
+	Roaming bool
+}
+
+// Clients are the clients of one run.
+type Clients struct {
+	Config
+	run      *harness.Run
+	list     []*Client // nil until a client has booted
+	records  map[int]*record
+	sessions int                    // so far
+	keys     map[*Selected][]string // that were used, in order of first use
+	rounds   map[*Selected]int      // of final reads, so far
+	progress uint64                 // steps of the final phase that are complete
+	done     bool
+
+	countSwap func()
+}
+
+// CASSucceeds is the coverage point of a cas that swaps.
+const CASSucceeds = "a cas swaps"
+
+// Start adds the plan's clients to a run.
+func Start(r *harness.Run, config Config) *Clients {
+	cs := &Clients{
+		Config: config, run: r, list: make([]*Client, r.Plan.Clients), done: r.Plan.Clients == 0,
+		records: map[int]*record{}, keys: map[*Selected][]string{}, rounds: map[*Selected]int{},
+	}
+	if slices.ContainsFunc(cs.Workloads, func(w *Selected) bool { return slices.Contains(w.Offered, compareAndSet) }) {
+		cs.countSwap = r.Situation(CASSucceeds)
+	}
+	r.AddClients(func(number int, ops []nemesis.Op) sim.Node {
+		return sim.Spawn(func(p *sim.Proc) {
+			c := &Client{Number: number, clients: cs, proc: p, replies: map[sim.NodeID]string{}, misrouted: map[route]bool{}}
+			cs.list[number-1] = c
+			c.transport = cs.Connect(p, number)
+			c.runPlan(ops)
+			c.runFinalPhase()
+		})
+	})
+	return cs
+}
+
+// Await is the Await of the wait until all clients are served.
+func (cs *Clients) Await() (progress uint64, done bool) { return cs.progress, cs.done }
+
+// Response is the latest that a client got from a node.
+type Response struct {
+	Node sim.NodeID
+	Text string
+}
+
+// Unserved returns the number of a client that is not served, with the request that it retries, and its responses.
+func (cs *Clients) Unserved() (client int, request string, responses []Response) {
+	for _, c := range cs.list {
+		if c == nil || c.served {
+			continue
+		}
+		for _, id := range cs.run.Servers() {
+			if text := c.replies[id]; text != "" && (!c.pinned || id == c.node) {
+				responses = append(responses, Response{id, text})
+			}
+		}
+		return c.Number, c.latest.String(), responses
+	}
+	return 0, "", nil
+}
+
+// noteKey remembers a key for the final reads.
+func (cs *Clients) noteKey(w *Selected, key string) {
+	if !slices.Contains(cs.keys[w], key) {
+		cs.keys[w] = append(cs.keys[w], key)
+	}
+}

@@ -1,0 +1,85 @@
+package workload
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// Request is one operation as a transport sends it. Its JSON form is that of sdk.Op, and must stay readable by every release of sdk.
+type Request struct {
+	Model  string `json:"model"`
+	Kind   string `json:"kind"`
+	Client int    `json:"client"`
+	Key    string `json:"key,omitempty"`
+	Value  string `json:"value,omitempty"`
+	Old    string `json:"old,omitempty"`    // that a cas expects
+	To     string `json:"to,omitempty"`     // the account that a transfer credits; Key is the one that it debits
+	Amount int64  `json:"amount,omitempty"` // of a transfer, or of an addition to a counter
+	Steps  []Step `json:"steps,omitempty"`  // of a transaction
+
+	hold time.Duration // for which a lock is kept
+}
+
+// Step is one read or write of a transaction.
+type Step struct {
+	Kind  string `json:"kind"` // read, append or write
+	Key   string `json:"key"`
+	Value string `json:"value,omitempty"`
+}
+
+func (r *Request) String() string {
+	words := []string{r.Kind, r.Key, r.Value}
+	if r.Old != "" {
+		words = append(words, "if", r.Old)
+	}
+	if r.To != "" {
+		words = append(words, "to", r.To)
+	}
+	if r.Amount != 0 {
+		words = append(words, strconv.FormatInt(r.Amount, 10))
+	}
+	for _, s := range r.Steps {
+		words = append(words, "["+strings.TrimSpace(s.Kind+" "+s.Key+" "+s.Value)+"]")
+	}
+	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
+}
+
+// Result is what an operation returned. Its JSON form is that of sdk.Result.
+type Result struct {
+	// Value is empty for an absent key: clients never write an empty value.
+	Value    string           `json:"value,omitempty"`
+	Values   []string         `json:"values,omitempty"`
+	OK       bool             `json:"ok,omitempty"` // a comparison succeeded, or a lock was acquired
+	Number   int64            `json:"number,omitempty"`
+	Balances map[string]int64 `json:"balances,omitempty"`
+}
+
+// element is a part of a list as servers write them: JSON, or words between spaces or commas.
+var element = regexp.MustCompile(`[^\s,"\[\]]+`)
+
+func splitElements(text string) []string { return element.FindAllString(text, -1) }
+
+// elements returns a list or set, which may be given in either field.
+func (r *Result) elements() []string { return append(splitElements(r.Value), r.Values...) }
+
+// Transport carries the requests of one client. Its calls block in virtual time.
+type Transport interface {
+	// Attempt sends a request to a node once, and waits for the reply or a timeout.
+	Attempt(node sim.NodeID, o *Operation, r *Request) Reply
+	// Sleep waits, and keeps the client's connections served meanwhile.
+	Sleep(d time.Duration)
+}
+
+// Reply is the outcome of one attempt.
+type Reply struct {
+	Outcome sim.Outcome // OK, Fail (it had no effect, and will have none) or Info
+	Result  Result      // if OK
+	Text    string      // the response or error, for the report of a client that is never served
+	// Misrouted is set if a healthy node sent the client to an address where nobody listens. Other nodes may hide that from this
+	// client, but not from one that knows only this node, so the client returns there until it ends.
+	Misrouted bool
+}

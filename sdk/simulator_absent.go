@@ -1,0 +1,7 @@
+//go:build !seedbed
+
+package sdk
+
+import "os"
+
+var simulator *os.File
