@@ -39,7 +39,7 @@ func (n *node) runNode(p *sim.Proc) {
 	config := kernel.Config{
 		Name: name, Hosts: n.options.Hosts, Files: n.options.Files, POSIX: n.options.POSIX, LyingSync: n.options.LyingSync,
 		Contact: n.options.Contact, LoopbackOnly: n.options.LoopbackOnly, Unsupported: n.options.Unsupported,
-		TimeZones: n.program.image.timeZones,
+		TimeZones: n.program.image.timeZones, Aliases: n.options.Aliases,
 	}
 	var console Console
 	if n.options.Console != nil {
@@ -56,8 +56,9 @@ func (n *node) runNode(p *sim.Proc) {
 		again = time.Second
 	}
 	for {
-		p.Emit(Started{n.options.Args[0]})
-		n.process = &process{options: n.options, program: n.program, hooks: n.hooks}
+		next := n.awaitLaunch()
+		p.Emit(Started{next.options.Args[0]})
+		n.process = next
 		start := n.starts[p.ID()]
 		n.starts[p.ID()]++
 		n.end = n.process.runProgram(m, name, start, console)
@@ -72,6 +73,25 @@ func (n *node) runNode(p *sim.Proc) {
 		m.IdleWhileStopping()
 	}
 }
+
+// awaitLaunch returns the next process, once there is one to start.
+func (n *node) awaitLaunch() *process {
+	if n.options.Launch == nil {
+		return &process{options: n.options, program: n.program, hooks: n.hooks}
+	}
+	for {
+		o := *n.options
+		if program := o.Launch(&o); program != nil {
+			return &process{options: &o, program: program, hooks: n.hooks}
+		}
+		n.machine.IdleUntilNotified()
+		n.machine.IdleWhileStopping()
+	}
+}
+
+// Notify sends a signal to the program of a node. Unlike after Signal, a program that ends starts again by itself. The number 0 sends
+// none, and only has an idle machine call Options.Launch. It is for World.Do.
+func Notify(env sim.Env, number int) { kernel.Notify(env, number) }
 
 // Address is the address of a node, as its programs see it.
 func Address(id sim.NodeID) string { return kernel.Address(id) }

@@ -17,6 +17,11 @@ type Options struct {
 	Hosts map[string]sim.NodeID // names that the program finds in /etc/hosts, besides its own
 	Name  string                // of the machine; empty: that of the node
 	Files map[string]string     // that the node starts with, such as "etc/server.conf"; changes go to its disk
+	// Aliases are further names in /etc/hosts, each with the addresses of several nodes.
+	Aliases map[string][]sim.NodeID
+	// Launch, if set, is called before each start with a copy of these options, whose Args, Env and Assert it may change. It returns
+	// the program to start. If that is nil the machine idles, and calls it again after Notify.
+	Launch func(o *Options) *Program
 
 	// Memory is how many bytes the program may use; 0 means MostMemory, and so does more.
 	Memory int64

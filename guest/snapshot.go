@@ -19,10 +19,19 @@ import (
 // Only the snapshots of a node's first starts are kept.
 const mostSnapshots = 4
 
+// mostVariants bounds the snapshots that are kept for one start of a node: arguments that are drawn per seed may never recur.
+const mostVariants = 4
+
+type nodeStart struct {
+	name  string
+	start int
+}
+
 // snapshots are those of a program.
 type snapshots struct {
 	mu   sync.Mutex
 	made map[string]*snapshot
+	kept map[nodeStart]int // how many of them each start has
 }
 
 // snapshot is a program right before it joins a run.
@@ -44,10 +53,12 @@ func (p *Program) snapshot(o *Options, name string, start int) *snapshot {
 	s := p.snapshots.made[key]
 	if s == nil {
 		if p.snapshots.made == nil {
-			p.snapshots.made = map[string]*snapshot{}
+			p.snapshots.made, p.snapshots.kept = map[string]*snapshot{}, map[nodeStart]int{}
 		}
-		if s = new(snapshot); start < mostSnapshots {
+		s = new(snapshot)
+		if of := (nodeStart{name, start}); start < mostSnapshots && p.snapshots.kept[of] < mostVariants {
 			p.snapshots.made[key] = s
+			p.snapshots.kept[of]++
 		}
 	}
 	p.snapshots.mu.Unlock()

@@ -25,6 +25,8 @@ type Run struct {
 	Checks   *checkers.Set   // its first violation stops the world
 	Contents Contents
 	State    any // what Build keeps for Judge
+	// Operator, which Build may set, carries out the faults that only the scenario can: see nemesis.Stage.
+	Operator nemesis.Operator
 
 	roles     nemesis.Roles
 	bystander sim.NodeID        // the latest

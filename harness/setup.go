@@ -65,7 +65,11 @@ func (r *Run) applyFaults() {
 			}
 		}
 	}
-	nemesis.Apply(nemesis.Stage{World: r.World, Net: r.Net, Disk: r.Disk, Roles: &r.roles}, p)
+	stage := nemesis.Stage{World: r.World, Net: r.Net, Disk: r.Disk, Roles: &r.roles, Operator: r.Operator}
+	if len(r.Scenario.Space.Groups) > 0 {
+		stage.Exempts = r.Scenario.Space.Exempts
+	}
+	nemesis.Apply(stage, p)
 }
 
 // tailEnd is when the run is over, unless a wait goes on.

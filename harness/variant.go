@@ -25,6 +25,9 @@ var mixes = map[string]func(s nemesis.Space) nemesis.Space{
 // amounts are what a variant may say of the size of plans, as in raft/kv@operations=900 or raft/kv@operations=10x.
 var amounts = map[string]func(s *nemesis.Space, value string) error{
 	"nodes": func(s *nemesis.Space, value string) error {
+		if len(s.Groups) > 0 {
+			return errors.New("the scenario's groups determine the number of nodes")
+		}
 		return resizeRange(&s.Nodes, value, "a number of nodes", strconv.Atoi, 1, nemesis.MaxNodes)
 	},
 	"clients": func(s *nemesis.Space, value string) error {

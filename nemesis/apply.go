@@ -35,7 +35,14 @@ type Stage struct {
 	Net   *netsim.Network
 	Disk  func(id sim.NodeID) *disksim.Disk // may be nil, and return nil: that node has no disk
 	Roles *Roles                            // whom faults by role strike; nil: nobody
+	// Exempts is Space.Exempts: faults that strike a role, or all nodes, pass over such nodes. It may be nil.
+	Exempts func(kind string, id sim.NodeID) bool
+	// Operator is for the Strike of kinds that only the scenario can carry out, such as an upgrade. It may be nil.
+	Operator Operator
 }
+
+// Operator carries out a fault as Kind.Strike does, for a kind without a window.
+type Operator func(f Fault, on *Scene, node sim.NodeID)
 
 // Apply schedules a plan's faults. Plan times are world times. What is healed at an instant is healed before anything
 // strikes; what strikes at one instant strikes in the plan's order. Each strike and each healing is a step.
@@ -99,14 +106,14 @@ func (on *Scene) aim(e Event, near sim.NodeID, until time.Duration) (heal func()
 	case whom.All:
 		return on.strikeAll(e.Fault, until)
 	case whom.Role == Emitter || strings.HasPrefix(whom.Role, nextPrefix):
-		return on.try(e.Fault, near, until)
+		return on.tryHolder(e.Fault, near, until)
 	case whom.Role != "":
 		id := on.Roles.holders[whom.Role]
 		if id == sim.Nobody {
 			on.World.Fault(Moot{e.Fault, "nobody is " + whom.Role})
 			return nil
 		}
-		return on.try(e.Fault, id, until)
+		return on.tryHolder(e.Fault, id, until)
 	default:
 		return on.try(e.Fault, whom.Node, until)
 	}
@@ -135,7 +142,9 @@ func (on *Scene) strikeAll(f Fault, until time.Duration) (heal func()) {
 	var heals []func()
 	on.Struck(f)
 	for id := sim.NodeID(1); int(id) <= on.plan.Nodes; id++ {
-		heals = append(heals, on.Part(f, id, until))
+		if !on.isExempt(f, id) {
+			heals = append(heals, on.Part(f, id, until))
+		}
 	}
 	return on.Healing(f, func() {
 		for _, heal := range heals {

@@ -28,6 +28,9 @@ type Codec struct {
 
 	plan *Plan      // the cluster that nodes and clients must belong to
 	gone sim.NodeID // unless Nobody: must not be named, and is left out of the numbers that are written
+	// named, unless nil, collects the nodes that are named.
+	named *[]sim.NodeID
+
 	file string
 	path []step // of the value at hand
 	err  error
@@ -278,6 +281,9 @@ func (c *Codec) offset(d *time.Duration) {
 // node is a node of the plan's cluster.
 func (c *Codec) node(id *sim.NodeID) {
 	n := int64(*id)
+	if c.named != nil {
+		*c.named = append(*c.named, *id)
+	}
 	if c.in != nil && c.expect('0', "a node number such as 1") {
 		var err error
 		if n, err = strconv.ParseInt(c.in.text, 10, 64); err != nil {

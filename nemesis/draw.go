@@ -44,7 +44,9 @@ const victimShare = 3
 // Drawing is one draw of a plan: where all chance in it comes from.
 type Drawing struct {
 	dice
+	space     *Space
 	plan      *Plan
+	eligible  []sim.NodeID    // that the kind at hand may strike; nil: all
 	victim    sim.NodeID      // is preferred as a target; 0 in most plans
 	focus     []string        // one or two roles that are, likewise; none in most plans
 	storms    []time.Duration // when they begin
@@ -58,7 +60,7 @@ type Drawing struct {
 // draw draws the cluster first, then its models, then what happens to it.
 func (s Space) draw(t *rapid.T) Plan {
 	p := Plan{Build: s.Build, Scenario: s.Scenario}
-	d := &Drawing{dice: dice{t: t}, plan: &p, roles: s.Roles, linkRoles: s.LinkRoles}
+	d := &Drawing{dice: dice{t: t}, space: &s, plan: &p, roles: s.Roles, linkRoles: s.LinkRoles}
 	d.roll() // rapid insists on a draw, even where all ranges are single values
 	p.Nodes = between(d, s.Nodes)
 	if d.chance(s.Small) {
@@ -103,6 +105,9 @@ func (s Space) draw(t *rapid.T) Plan {
 	p.Disk.Aftermath = between(d, Range[disksim.Aftermath]{disk.Min.Aftermath, disk.Max.Aftermath})
 	p.Disk.Stale = disk.Min.Stale || disk.Max.Stale && d.Below(2) == 0
 	s.drawFaults(d, thin, true)
+	if s.Extend != nil {
+		s.Extend(&p, d)
+	}
 	switch {
 	case s.Calm >= p.Duration:
 		p.beginCalmly(p.Duration / 2)
@@ -137,13 +142,14 @@ func (p *Plan) beginCalmly(calm time.Duration) {
 // drawFaults draws those kinds of faults that are drawn late, or all others.
 func (s Space) drawFaults(d *Drawing, thin, late bool) {
 	p := d.plan
+	defer func() { d.eligible, d.facts = nil, nil }()
 	for _, k := range s.Faults {
 		kind := kindNamed(k.Kind)
 		if kind.Late != late {
 			continue
 		}
 		k = k.of(kind)
-		if p.Nodes < kind.Nodes || s.Swarm && !thin && !d.chance(k.share()) {
+		if p.Nodes < kind.Nodes || !d.restrictTo(kind) || s.Swarm && !thin && !d.chance(k.share()) {
 			continue
 		}
 		if s.Swarm {
@@ -172,7 +178,8 @@ func (s Space) drawFaults(d *Drawing, thin, late bool) {
 // later fault contradicts it.
 func (d *Drawing) crashAfter(e Event) {
 	f, ok := e.Fault.(aimed)
-	if !ok || f.whom().Node == sim.Nobody || e.waits() || e.Until == 0 || e.Until == d.plan.Duration {
+	if !ok || f.whom().Node == sim.Nobody || e.waits() || e.Until == 0 || e.Until == d.plan.Duration ||
+		d.space.Exempts("crash", f.whom().Node) {
 		return
 	}
 	crash := Crash{Target: f.whom(), Sync: sim.BeforeSync}
@@ -186,6 +193,10 @@ func (d *Drawing) crashAfter(e Event) {
 // drawCore leaves some nodes out of the core, and has them suffer for ever: from the last quarter on, as what is rare
 // needs the whole cluster.
 func (s Space) drawCore(d *Drawing) {
+	if len(s.Groups) > 0 {
+		s.drawGroupCores(d)
+		return
+	}
 	p := d.plan
 	ids := d.order()
 	least := s.Budget.Quorum(p.Nodes)
@@ -195,9 +206,15 @@ func (s Space) drawCore(d *Drawing) {
 	}
 	p.Core = slices.Clone(ids[:size])
 	slices.Sort(p.Core)
-	for _, d.only = range ids[size:] {
+	d.drawLastingFaults(ids[size:], s.Budget.Outside)
+}
+
+// drawLastingFaults gives each of these nodes one or two faults that never end.
+func (d *Drawing) drawLastingFaults(ids []sim.NodeID, kinds []string) {
+	p := d.plan
+	for _, d.only = range ids {
 		for range 1 + d.Below(2) {
-			kind := kindNamed(s.Budget.Outside[d.Below(len(s.Budget.Outside))])
+			kind := kindNamed(kinds[d.Below(len(kinds))])
 			at := p.Duration - time.Duration(d.Below(int(p.Duration/4/time.Microsecond))+1)*time.Microsecond
 			p.Faults = append(p.Faults, Event{At: at, Until: kind.forever(), Fault: kind.draw(d, kind.Usual)})
 		}
@@ -283,13 +300,18 @@ func (d *Drawing) Node() sim.NodeID {
 	if d.only != sim.Nobody {
 		return d.only
 	}
-	if d.victim != 0 && d.Below(4) < victimShare {
+	if d.victim != 0 && (d.eligible == nil || among(d.eligible, d.victim)) && d.Below(4) < victimShare {
 		return d.victim
 	}
 	return d.anyNode()
 }
 
-func (d *Drawing) anyNode() sim.NodeID { return sim.NodeID(1 + d.Below(d.plan.Nodes)) }
+func (d *Drawing) anyNode() sim.NodeID {
+	if d.eligible != nil {
+		return d.eligible[d.Below(len(d.eligible))]
+	}
+	return sim.NodeID(1 + d.Below(d.plan.Nodes))
+}
 
 // stormShare is how many quarters of the moments of a plan with storms lie in one, within stormSpan of its beginning.
 const (

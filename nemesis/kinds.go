@@ -23,7 +23,8 @@ var byType = map[unsafe.Pointer]*kind{}
 // kind is a Kind whose functions take faults of any type, and must be given those of its own.
 type kind struct {
 	Kind[Fault]
-	text string // how its faults print, up to the brace
+	text  string // how its faults print, up to the brace
+	aimed bool
 }
 
 var kindName = regexp.MustCompile(`^[a-z][a-z0-9]*(_[a-z0-9]+)*$`)
@@ -47,7 +48,7 @@ func register[F Fault](k Kind[F]) {
 	case !strings.HasPrefix(zero.String(), of.Name()+"{"):
 		refuse("it prints as %s, which does not begin with %s{", zero, of.Name())
 	}
-	added := &kind{k.eraseType(), of.Name()}
+	added := &kind{k.eraseType(), of.Name(), of.Implements(reflect.TypeFor[aimed]())}
 	for _, usual := range []FaultKind{{}, {brief: true}} {
 		if err := usual.of(added).check(added.instant()); err != nil {
 			refuse("%v", err)

@@ -369,8 +369,8 @@ func (d *Drawing) someOrAll() []sim.NodeID {
 	if d.only != sim.Nobody {
 		return []sim.NodeID{d.only}
 	}
-	if d.plan.Nodes == 1 || d.Below(2) == 0 {
-		return nil
+	if d.plan.Nodes == 1 || len(d.eligible) == 1 || d.Below(2) == 0 {
+		return slices.Clone(d.eligible)
 	}
 	some, _ := d.split()
 	return some
@@ -384,6 +384,9 @@ func (d *Drawing) order() []sim.NodeID {
 }
 
 func (d *Drawing) ids() []sim.NodeID {
+	if d.eligible != nil {
+		return slices.Clone(d.eligible)
+	}
 	ids := make([]sim.NodeID, d.plan.Nodes)
 	for i := range ids {
 		ids[i] = sim.NodeID(i + 1)

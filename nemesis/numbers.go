@@ -116,6 +116,7 @@ func (p Plan) withNumbers(list []int64) (Plan, bool) {
 		return p, false
 	}
 	changed.Link, changed.ClientLink, changed.Disk, changed.Buggify = with.Link, with.ClientLink, with.Disk, with.Buggify
+	changed.Settings = with.Settings
 	for i := range with.Faults {
 		changed.Faults[i].Fault = with.Faults[i].Fault
 	}
@@ -180,6 +181,8 @@ func (v *value) numbers(visit func(n int64) int64) {
 		switch key {
 		case "link", "client_link", "disk", "buggify":
 			v.items[i].leaves(visit)
+		case "settings":
+			v.items[i].settingLeaves(visit)
 		case "faults":
 			for _, event := range v.items[i].items {
 				event.take("fault").leaves(visit)

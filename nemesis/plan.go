@@ -39,6 +39,8 @@ type Plan struct {
 	ClientLink netsim.Link
 	Disk       disksim.Config // of each node
 	Buggify    sim.Oddities   // how often the model's own oddities happen; zero for never
+	// Settings are values that the scenario gives a meaning, such as a flag of a program. One that is left out has its default.
+	Settings map[string]string
 	// Core is what is healed in the end, in order; empty means all nodes. It must be enough for progress: a quorum.
 	Core   []sim.NodeID
 	Faults []Event // by At
@@ -97,6 +99,9 @@ func (p Plan) String() string {
 	fmt.Fprintf(&b, "disk  %s\n", diskText(p.Disk))
 	if p.Buggify != (sim.Oddities{}) {
 		fmt.Fprintf(&b, "buggify  %s of the sites, at %s of the visits\n", p.Buggify.Sites.Percent(), p.Buggify.Visits.Percent())
+	}
+	if len(p.Settings) > 0 {
+		fmt.Fprintf(&b, "settings  %s\n", p.settingsText())
 	}
 	if len(p.Core) > 0 {
 		fmt.Fprintf(&b, "core  %s\n", names(p.Core))

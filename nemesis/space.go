@@ -55,6 +55,11 @@ type Space struct {
 	// OpKinds are what the operations are, by weight.
 	OpKinds []OpKind
 	Keys    []string // of the operations that have one
+	// Groups divide a cluster of a fixed size into parts with their own fault tolerance. Most spaces have none.
+	Groups []Group
+	// Extend, if not nil, adds to a plan what cannot be drawn one fault at a time: settings, or the steps of a rolling upgrade.
+	// It is called last, and may append faults in any order. All chance must come from d.
+	Extend func(p *Plan, d *Drawing)
 }
 
 // Range is the numbers, each as likely as any other, from Min to Max, both included. Durations are drawn in whole
@@ -157,7 +162,11 @@ func DefaultSpace(scenario string) Space {
 // Beyond tells what of a plan is more than its model promises to survive; nil if nothing is.
 func (s Space) Beyond(p Plan) error {
 	p.Core = inOrder(p.Core)
-	if q := s.Budget.Quorum; len(p.Core) > 0 && (q == nil || len(p.Core) < q(p.Nodes)) {
+	if len(s.Groups) > 0 {
+		if err := s.beyondGroups(p); err != nil {
+			return err
+		}
+	} else if q := s.Budget.Quorum; len(p.Core) > 0 && (q == nil || len(p.Core) < q(p.Nodes)) {
 		return fmt.Errorf("core: %s alone cannot make progress", names(p.Core))
 	}
 	for i, e := range p.Faults {
@@ -275,7 +284,7 @@ func (s Space) check() error {
 			return fmt.Errorf("fault %s: %w", k.Kind, err)
 		}
 	}
-	return nil
+	return s.checkGroups()
 }
 
 // check tells what no fault could be drawn from, or no valid one.

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
 	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -26,39 +25,39 @@ var (
 
 // Check says what is wrong with a world.
 func (w *World) Check() error {
-	switch {
-	case w.Program == "":
-		return w.errorAt("program", "missing; for example: program: ./cmd/server")
-	case len(w.Nodes) == 0 || len(w.Nodes) > mostNodes:
-		return w.errorAt("nodes", "there are %d, and must be 1 to %d; for example: nodes: 3", len(w.Nodes), mostNodes)
-	case w.Memory > guest.MostMemory:
-		return w.errorAt("memory", "a program can have 1 GiB at most; for example: memory: 1GB")
-	case w.Workload.Program == "" && len(w.Workload.Args)+len(w.Workload.Env) > 0:
+	if err := w.checkLayout(); err != nil {
+		return err
+	}
+	w = w.resolve()
+	if err := cmp.Or(w.checkGroups(), w.checkSettings()); err != nil {
+		return err
+	}
+	if w.Workload.Program == "" && len(w.Workload.Args)+len(w.Workload.Env) > 0 {
 		return w.errorAt("workload.program", "missing; for example: program: ./workload")
 	}
 	return cmp.Or(w.checkChoice("restart", w.Restart, restarts), w.checkChoice("filesystem", w.Filesystem, filesystems),
 		w.checkOutput(), w.checkPanicRules(), w.checkFaults(), w.checkMaelstrom(), w.checkClients(), w.checkPrintedHistory())
 }
 
-// checkProgramPath reports the slips that the go command would explain in terms of its own. file is where program would be as a path.
-func (w *World) checkProgramPath(field, program, file string) error {
-	isPath := strings.HasPrefix(program, ".") || filepath.IsAbs(program) || strings.HasSuffix(program, ".wasm")
+// checkProgramPath reports the slips that the go command would explain in terms of its own.
+func (w *World) checkProgramPath(field, dir, program string) error {
+	file := joinPath(dir, program)
 	_, missing := os.Stat(file)
 	switch {
-	case isPath && missing != nil && !strings.Contains(program, "..."):
+	case isPath(program) && missing != nil && !strings.Contains(program, "..."):
 		return w.errorAt(field, "%s does not exist; name a main package relative to this file, for example: ./cmd/server", file)
 	case missing == nil && strings.HasSuffix(program, ".go"):
 		return w.errorAt(field, "%s is a file; name its package: %s", program, strings.TrimSuffix("./"+filepath.ToSlash(filepath.Dir(program)), "/."))
-	case missing == nil && !isPath && !w.isImportPath(program):
+	case missing == nil && !isPath(program) && !isImportPath(dir, program):
 		return w.errorAt(field, "a directory needs a leading dot: ./%s", program)
 	}
 	return nil
 }
 
 // isImportPath reports whether the go command finds a package of this name, as in a module that is named like a directory in it.
-func (w *World) isImportPath(program string) bool {
+func isImportPath(dir, program string) bool {
 	list := exec.Command("go", "list", "-find", "--", program)
-	list.Dir = w.Folder
+	list.Dir = dir
 	return list.Run() == nil
 }
 
@@ -73,8 +72,8 @@ func (w *World) checkChoice(path, value string, choices []string) error {
 var identifier = regexp.MustCompile(`^[\pL_][\pL\pN_]*(\[.+\])?$`)
 
 func (w *World) checkOutput() error {
-	for i, l := range w.Output {
-		at := fmt.Sprintf("output[%d].", i)
+	for _, l := range w.Output {
+		at := l.path + "."
 		switch {
 		case l.Match.Regexp == nil:
 			return w.errorAt(at+"match", "missing; for example: match: became leader")
@@ -109,7 +108,7 @@ func (w *World) checkFaults() error {
 	f := w.Faults
 	var errs []error
 	for i, kind := range f.With {
-		errs = append(errs, w.checkFaultKind(fmt.Sprintf("faults.with[%d]", i), kind))
+		errs = append(errs, w.checkAddedFaultKind(fmt.Sprintf("faults.with[%d]", i), kind))
 	}
 	for i, kind := range f.Without {
 		errs = append(errs, w.checkFaultKind(fmt.Sprintf("faults.without[%d]", i), kind))
@@ -227,25 +226,4 @@ func (w *World) checkPlaceholders(path string, used, known []string) error {
 		}
 	}
 	return nil
-}
-
-// warnings are about placeholders in arguments and variables that are not replaced. That is no error: the program may want them.
-func (w *World) warnings() (list []error) {
-	scan := func(path string, args Words, env map[string]string) {
-		for _, part := range []struct {
-			field string
-			texts []string
-		}{{"args", args}, {"env", slices.Sorted(maps.Values(env))}} {
-			for _, name := range placeholder.FindAllString(strings.Join(part.texts, " "), -1) {
-				if name != "{name}" && name != "{address}" {
-					list = append(list, w.errorAt(path+part.field, "%s is passed on literally; the placeholders here are {name} and {address}", name))
-				}
-			}
-		}
-	}
-	scan("", w.Args, w.Env)
-	for _, n := range w.Nodes {
-		scan("nodes."+n.Name+".", n.Args, n.Env)
-	}
-	return list
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"regexp/syntax"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,11 +26,11 @@ type (
 )
 
 func worldForm() *form {
-	return &form{Example: "{program: ./cmd/server, nodes: 3}", Fields: []field{
-		required("program", "A main package, relative to this file, or a file made by seedbed build.", textForm("./cmd/server")),
+	return &form{Example: "{program: ./cmd/server, nodes: 3}", Fields: slices.Concat([]field{
+		optional("program", "A main package, relative to this file, or a file made by seedbed build.", textForm("./cmd/server")),
 		optional("tags", "Build tags, for the program and the workload.", orList(textForm("enable_antithesis_sdk"))),
 		optional("ldflags", "Linker flags, for the program and the workload. Only -X has an effect.", textForm("-X main.version=1.2")),
-		required("nodes", "The number of nodes, or their names with per-node settings.", nodesForm()),
+		optional("nodes", "The number of nodes, or their names with per-node settings.", nodesForm()),
 		optional("args", "Arguments of each node. {name} and {address} are the node's own.", wordsForm()),
 		optional("env", "Environment variables of each node.", envForm()),
 		optional("files", "Read-only files of each node: the path on the node, and the local file with its content.",
@@ -53,7 +54,9 @@ func worldForm() *form {
 			}}),
 		optional("faults", "The faults to inject.", faultsForm()),
 		optional("recovery", "How long the cluster may take to serve clients after the last fault. Default: 1m.", durationForm("2m")),
-	}}
+		optional("groups", "Groups of nodes with programs of their own, in place of nodes.", groupsForm()),
+		optional("settings", "Values drawn per seed, each from a list or a range. {NAME} is the value.", settingsForm()),
+	}, lifecycleFields())}
 }
 
 func nodesForm() form {
@@ -63,6 +66,7 @@ func nodesForm() form {
 		optional("args", "Arguments that follow the common ones.", wordsForm()),
 		optional("env", "Environment variables, which override the common ones.", envForm()),
 		optional("delay", "Time until the program starts for the first time.", durationForm("3s")),
+		optional("program", "A main package, in place of the common one.", textForm("./broker")),
 	}}
 	return f
 }

@@ -23,17 +23,22 @@ func (p Printed) String() string { return p.Line }
 
 // handleOutputLine states what a program has printed, if that means something: once for each fact that its rules name.
 func (w *World) handleOutputLine(env sim.Env, line string) {
-	for _, fact := range w.factsOf(line) {
+	for _, fact := range w.factsOf(env.ID(), line) {
 		env.Emit(Printed{fact, line})
 	}
 }
 
+// matches reports whether the rule applies to a line of a node of this group.
+func (l *Line) matches(g *Group, line string) bool {
+	return (l.group == nil || l.group == g) && l.Match.MatchString(line)
+}
+
 // factsOf returns the facts of the rules that match a line; if these have none, the empty name.
-func (w *World) factsOf(line string) (facts []string) {
+func (w *World) factsOf(id sim.NodeID, line string) (facts []string) {
 	matched := false
 	for i := range w.Output {
 		l := &w.Output[i]
-		if (!matched || l.Fact != "") && l.Match.MatchString(line) {
+		if (!matched || l.Fact != "") && l.matches(w.groupOf(id), line) {
 			if matched = true; l.Fact != "" && !slices.Contains(facts, l.Fact) {
 				facts = append(facts, l.Fact)
 			}
@@ -59,6 +64,7 @@ func (w *World) tripwires() (properties []string) {
 type outputRules struct {
 	world      *World
 	run        *harness.Run
+	roster     *roster
 	diskFailed func(id sim.NodeID) bool
 
 	// By rule; nil where a rule has no such part.
@@ -68,15 +74,15 @@ type outputRules struct {
 }
 
 // watchOutput gives nodes the roles that their lines tell of, and checks that no line tells of what must never be.
-func (w *World) watchOutput(r *harness.Run) *outputRules {
-	n := len(w.Output)
-	o := &outputRules{w, r, watchDisks(r), make([]func(), n), make([]*checkers.Property, n), make([]func(sim.NodeID, string), n)}
+func (w *World) watchOutput(ro *roster) *outputRules {
+	r, n := ro.run, len(w.Output)
+	o := &outputRules{w, r, ro, watchDisks(r), make([]func(), n), make([]*checkers.Property, n), make([]func(sim.NodeID, string), n)}
 	for i, l := range w.Output {
 		if l.mustMatch() {
-			o.countMatch[i] = r.Situation(ruleMatches(i, l))
+			o.countMatch[i] = r.Situation(ruleMatches(l))
 		}
 		if l.OneNode != "" {
-			o.oneNode[i] = watchOwners(r, l)
+			o.oneNode[i] = w.watchOwners(r, l)
 		}
 		if l.Never != "" {
 			o.never[i] = r.Checks.Always(l.Never)
@@ -84,11 +90,11 @@ func (w *World) watchOutput(r *harness.Run) *outputRules {
 	}
 	r.World.Watch(func(s *sim.Step) {
 		said, ok := s.Payload.(Printed)
-		if !ok || said.Fact != w.factsOf(said.Line)[0] { // a line with several facts is applied once
+		if !ok || said.Fact != w.factsOf(s.Node, said.Line)[0] { // a line with several facts is applied once
 			return
 		}
 		for i, l := range w.Output {
-			if l.Match.MatchString(said.Line) {
+			if l.matches(w.groupOf(s.Node), said.Line) {
 				o.applyRule(i, s.Node, said.Line)
 			}
 		}
@@ -138,11 +144,11 @@ func (o *outputRules) isExcused(excuse string, id sim.NodeID) bool {
 	if int(id) > len(o.world.Nodes) { // no fault strikes the workload
 		return false
 	}
-	return excuse == "disk" && o.diskFailed(id) || excuse == "majority" && o.world.hasMajority(o.run, id)
+	return excuse == "disk" && o.diskFailed(id) || excuse == "majority" && o.roster.hasMajority(id)
 }
 
 // watchOwners returns the check of a line that matches l: what its groups hold belongs to the node that was the first to print it.
-func watchOwners(r *harness.Run, l Line) func(id sim.NodeID, line string) {
+func (w *World) watchOwners(r *harness.Run, l Line) func(id sim.NodeID, line string) {
 	type owner struct {
 		id   sim.NodeID
 		line string
@@ -153,6 +159,9 @@ func watchOwners(r *harness.Run, l Line) func(id sim.NodeID, line string) {
 		// A group that took no part is empty, so alternatives with groups of their own can hold the same texts.
 		groups := slices.DeleteFunc(l.Match.FindStringSubmatch(line)[1:], func(text string) bool { return text == "" })
 		texts := strings.Join(groups, "\x00")
+		if g := w.groupOf(id); g != nil { // each group has its own terms
+			texts += "\x00" + g.Name
+		}
 		first, owned := owners[texts]
 		if !owned {
 			first = owner{id, line}
@@ -164,15 +173,15 @@ func watchOwners(r *harness.Run, l Line) func(id sim.NodeID, line string) {
 	}
 }
 
-// hasMajority reports whether a node's program can know what a majority of the nodes wants, as it has got something from enough of them.
-func (w *World) hasMajority(r *harness.Run, id sim.NodeID) bool {
-	with := 1
-	for other := sim.NodeID(1); int(other) <= len(w.Nodes); other++ {
-		if other != id && guest.HasHeard(r.World.Node(id), other) {
+// hasMajority reports whether a node's program can know what a majority of its group wants, as it has got something from enough of them.
+func (ro *roster) hasMajority(id sim.NodeID) bool {
+	g, with := ro.node(id).group, 1
+	for _, other := range g.ids() {
+		if other != id && guest.HasHeard(ro.run.World.Node(id), other) {
 			with++
 		}
 	}
-	return with > len(w.Nodes)/2
+	return with > len(g.founders)/2
 }
 
 // watchDisks returns a function that tells whether a node's disk has refused a write, a read or a sync since its machine booted.

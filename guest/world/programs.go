@@ -40,13 +40,14 @@ func (l *life) recordLine(r *harness.Run, line string) {
 }
 
 // watchPrograms checks that programs keep to their limits and do not panic, and returns the wait until all run.
-func watchPrograms(r *harness.Run, lives []life, rules *outputRules) harness.Progress {
+func watchPrograms(ro *roster, rules *outputRules) harness.Progress {
+	r := ro.run
 	limits, noPanic := r.Checks.Always("programs keep to their limits"), r.Checks.Always("no program panics")
 	r.World.Watch(func(s *sim.Step) {
-		if int(s.Node) > len(lives) {
+		if int(s.Node) > len(ro.nodes) {
 			return
 		}
-		l := &lives[s.Node-1]
+		l := ro.node(s.Node)
 		switch f := s.Payload.(type) {
 		case guest.Started:
 			l.since, l.runs = s.At, true
@@ -67,7 +68,7 @@ func watchPrograms(r *harness.Run, lives []life, rules *outputRules) harness.Pro
 			}
 		}
 	})
-	return awaitPrograms(r, lives)
+	return awaitPrograms(ro)
 }
 
 // checkPanic reports a panic unless the world allows it. A never rule that matches its message decides first: such rules name
@@ -77,7 +78,7 @@ func (o *outputRules) checkPanic(id sim.NodeID, p *panicked, noPanic *checkers.P
 		return rule.matches(p) && (rule.Excuse == "" || o.isExcused(rule.Excuse, id))
 	})
 	for i, l := range o.world.Output {
-		if l.Never == "" || !l.Match.MatchString(p.message) {
+		if l.Never == "" || !l.matches(o.world.groupOf(id), p.message) {
 			continue
 		}
 		if allowed = o.isExcused(l.Excuse, id); !allowed {
@@ -93,31 +94,46 @@ func (o *outputRules) checkPanic(id sim.NodeID, p *panicked, noPanic *checkers.P
 	noPanic.Violatef("%s: %s", o.run.Name(id), p.message)
 }
 
-func awaitPrograms(r *harness.Run, lives []life) harness.Progress {
-	runs := func(id sim.NodeID) bool {
-		l := &lives[id-1]
-		return l.runs && r.World.Up(id) && r.World.Now().Sub(l.since) >= steady
-	}
+// runsSteadily reports whether a node has been running the version that it should for some time.
+func (ro *roster) runsSteadily(id sim.NodeID) bool {
+	n, world := ro.node(id), ro.run.World
+	return n.runs && n.started == n.version && world.Up(id) && world.Now().Sub(n.since) >= steady
+}
+
+func awaitPrograms(ro *roster) harness.Progress {
+	r := ro.run
 	return harness.Progress{
 		Await: func() (progress uint64, done bool) {
-			for _, id := range r.Core() {
-				if runs(id) {
+			core := ro.core(nil)
+			for _, id := range core {
+				if ro.runsSteadily(id) {
 					progress++
 				}
 			}
-			return progress, progress == uint64(len(r.Core()))
+			return progress, progress == uint64(len(core))
 		},
-		Waiting: func() string {
-			for _, id := range r.Core() {
-				if l := &lives[id-1]; !runs(id) {
+		Waiting: func() (why string) {
+			waiting := slices.DeleteFunc(ro.core(nil), ro.runsSteadily)
+			for _, id := range waiting {
+				if l := ro.node(id); ro.findAwaitedGroup(l.group) == nil {
 					r.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf("exit code %d: %s", l.last.Code, symptomOf(l.last.Why))})
-					return fmt.Sprintf("%s's program exited %d times, most recently with code %d: %s\ncommand line: %s",
-						r.Name(id), l.ends, l.last.Code, l.last.Why, l.command)
+					return fmt.Sprintf("%s's program%s exited %d times, most recently with code %d: %s\ncommand line: %s",
+						r.Name(id), l.describeVersion(), l.ends, l.last.Code, l.last.Why, l.command)
 				}
+			}
+			if len(waiting) > 0 {
+				return ro.describeAwaitedGroup(ro.node(waiting[0]))
 			}
 			return ""
 		},
 	}
+}
+
+func (n *nodeState) describeVersion() string {
+	if len(n.versions) == 1 {
+		return ""
+	}
+	return fmt.Sprintf(" (version %d)", n.started+1)
 }
 
 // withCause has a wait that fails tell first of a program that does not run. The wait for programs would tell it, but mostly ends later.

@@ -49,8 +49,6 @@ func mustReadText(t *testing.T, text string) *World {
 
 // malformed are files of the wrong shape, which the JSON Schema must reject too, with a part of their error.
 var malformed = map[string]string{
-	"nodes: 3":                                              "line 1: program: missing; for example: program: ./cmd/server",
-	"program: .":                                            "line 1: nodes: missing; for example: nodes: 3",
 	"- program: .":                                          "line 1: expected a mapping, found a list",
 	head + "nodez: 3":                                       "line 3: nodez: unknown field; the fields here are program, tags, ldflags, nodes,",
 	"program: .\nnodes: many":                               `line 2: nodes: "many" is not a number of nodes from 1 to 255; for example: nodes: 3`,
@@ -260,7 +258,7 @@ func TestFormHasExactlyTheFieldsOfTheTypes(t *testing.T) {
 		switch {
 		case of.Kind() == reflect.Slice && f.Items != nil:
 			compare(f.Items, of.Elem())
-		case of.Kind() == reflect.Map || of == reflect.TypeFor[Nodes]():
+		case of.Kind() == reflect.Map || of == reflect.TypeFor[Nodes]() || of == reflect.TypeFor[Groups]():
 			compare(f.Values, of.Elem())
 		case of == reflect.TypeFor[Request](): // its fields have other names in a file
 			compare(&f.Fields[len(f.Fields)-1].Form, reflect.TypeFor[Extract]())

@@ -24,29 +24,35 @@ const (
 
 func nodeConnects(n Node) string { return n.Name + " communicates with another node" }
 
-func ruleMatches(i int, l Line) string { return fmt.Sprintf("output[%d] matches: %s", i, l.Match) }
+func ruleMatches(l Line) string { return fmt.Sprintf("%s matches: %s", l.path, l.Match) }
 
 // mustMatch is false for a rule that only forbids a line.
 func (l Line) mustMatch() bool { return l.OneNode != "" || l.Fact != "" || l.Role != "" }
 
-// expectsContact is false for Maelstrom, some of whose workloads need no messages between nodes.
-func (w *World) expectsContact() bool {
-	return len(w.Nodes) > 1 && !w.IndependentNodes && w.Maelstrom.Workload == ""
+// expectsContact is false for Maelstrom, some of whose workloads need no messages between nodes, and for spares, which may never start.
+func (w *World) expectsContact(id sim.NodeID) bool {
+	g := w.groupOf(id)
+	return len(w.Nodes)-len(g.spares) > 1 && !g.IndependentNodes && w.Maelstrom.Workload == "" && !slices.Contains(g.spares, id)
 }
 
-// watchContacts returns the function to call when two nodes have communicated.
+// watchContacts returns the function to call when two nodes have communicated. A node must do so within its group, unless it is
+// alone there.
 func (w *World) watchContacts(r *harness.Run) func(a, b sim.NodeID) {
-	if !w.expectsContact() {
-		return func(_, _ sim.NodeID) {}
-	}
 	counts := make([]func(), len(w.Nodes))
 	for i, n := range w.Nodes {
-		counts[i] = r.Situation(nodeConnects(n))
+		if w.expectsContact(sim.NodeID(i + 1)) {
+			counts[i] = r.Situation(nodeConnects(n))
+		}
+	}
+	count := func(id, peer sim.NodeID) {
+		if g := w.groupOf(id); counts[id-1] != nil && (g == w.groupOf(peer) || len(g.founders) == 1) {
+			counts[id-1]()
+		}
 	}
 	return func(a, b sim.NodeID) {
 		if a != b && int(max(a, b)) <= len(counts) {
-			counts[a-1]()
-			counts[b-1]()
+			count(a, b)
+			count(b, a)
 		}
 	}
 }
@@ -81,19 +87,22 @@ func (w *World) reviewContacts(t *harness.Tally, never []string, nodes []guest.O
 	if len(silent) == 0 {
 		return remarks
 	}
-	who := strings.Join(silent, ", ")
+	who, peer := strings.Join(silent, ", "), "another node"
+	if len(w.Groups) > 0 {
+		peer += " of the same group"
+	}
 	if len(silent) == len(w.Nodes) {
 		who = "the nodes"
 	}
 	return append(remarks, harness.Remark{Fails: true, Summary: who + " never exchanged a packet", Detail: fmt.Sprintf(
-		"%s never exchanged a packet with a program on another node, so network faults tested nothing. "+
-			"Check the command lines, or set independent_nodes: true if that is intended:%s", who, &commands)})
+		"%s never exchanged a packet with a program on %s, so network faults tested nothing. "+
+			"Check the command lines, or set independent_nodes: true if that is intended:%s", who, peer, &commands)})
 }
 
 func (w *World) reviewRules(t *harness.Tally, never []string) (remarks []harness.Remark) {
-	for i, l := range w.Output {
-		if slices.Contains(never, ruleMatches(i, l)) {
-			at := fmt.Sprintf("output[%d]", i)
+	for _, l := range w.Output {
+		if slices.Contains(never, ruleMatches(l)) {
+			at := l.path
 			remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: at + " never matched",
 				Detail: fmt.Sprintf("%s: no line of output matched %s, so the rule checked nothing", w.describeField(at), l.Match)})
 		}

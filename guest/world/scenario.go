@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,7 +26,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if err := w.Check(); err != nil {
 		return nil, err
 	}
-	w = w.withMaelstromNames()
+	w = w.withMaelstromNames().resolve()
 	nodes, err := w.nodeOptions()
 	if err != nil {
 		return nil, err
@@ -39,7 +37,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		}
 	}
 	inputs := w.newDigest()
-	program, err := w.openProgram(ctx, "program", w.Program, inputs, progress)
+	versions, err := w.openVersions(ctx, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
@@ -47,30 +45,25 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if err != nil {
 		return nil, err
 	}
-	for i := range nodes {
-		emitAssertions(program.Program, &nodes[i])
+	c := cluster{versions: versions, workload: workload, nodes: nodes}
+	for i, list := range versions {
+		nodes[i].Env, nodes[i].Assert = append(nodes[i].Env, list[0].listening.Env...), list[0].listening.Assert
+		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(list[0].Program)
 	}
-	c := cluster{program: program, workload: workload, nodes: nodes}
 	if c.client, err = w.openClient(ctx, inputs, progress); err != nil {
 		return nil, err
 	}
-	c.awaitsSetup = assertions.CanCompleteSetup(program.Program)
 	if workload != nil {
 		c.workloadOptions = w.workloadOptions(workload.Program)
 		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(workload.Program)
 	}
 	s := &harness.Scenario{
-		Name: w.Name, Doc: fmt.Sprintf("%d nodes of %s", len(w.Nodes), w.Program),
-		Space: w.faultSpace(), Tail: tail, Names: w.maelstromNames(), Digest: inputs.finish(nodes),
+		Name: w.Name, Doc: w.describe(),
+		Space: w.faultSpace(), Tail: tail, Names: w.nodeNames(), Digest: inputs.finish(nodes),
 		Facts: []string{"Started", "Ended"}, Memory: shared, Tripwires: w.tripwires(),
 		Review: func(t *harness.Tally) []harness.Remark { return w.reviewSweep(t, nodes) },
 		Build:  func(r *harness.Run) { w.buildRun(r, c) },
-		Fits: func(p nemesis.Plan) error {
-			if p.Nodes != len(w.Nodes) {
-				return fmt.Errorf("nodes: %d, but the spec has %d", p.Nodes, len(w.Nodes))
-			}
-			return nil
-		},
+		Fits:   w.checkPlan,
 	}
 	if w.Maelstrom.Workload != "" {
 		s.Judge = w.Maelstrom.Judge
@@ -91,7 +84,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 
 // cluster is what all runs of a world share.
 type cluster struct {
-	program         *openedProgram
+	versions        [][]*executable // by node
 	nodes           []guest.Options
 	workload        *openedProgram // may be nil
 	workloadOptions guest.Options
@@ -116,16 +109,19 @@ const tail = 10 * time.Second
 
 // openProgram compiles a program, unless it is compiled, and reads it. If it compiles it, it knows what the program asserts.
 func (w *World) openProgram(ctx context.Context, field, program string, inputs digest, progress io.Writer) (*openedProgram, error) {
-	var known []build.Assertion
-	file := program
-	if !filepath.IsAbs(file) {
-		file = filepath.Join(w.Folder, program)
-	}
-	if err := w.checkProgramPath(field, program, file); err != nil {
+	o := build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Ldflags: w.Ldflags, Stderr: progress}
+	return w.buildProgram(ctx, field, o, inputs)
+}
+
+// buildProgram is openProgram with options of its own.
+func (w *World) buildProgram(ctx context.Context, field string, o build.Options, inputs digest) (*openedProgram, error) {
+	if err := w.checkProgramPath(field, o.Dir, o.Package); err != nil {
 		return nil, err
 	}
-	if !strings.HasSuffix(program, ".wasm") {
-		built, err := build.Build(ctx, build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Ldflags: w.Ldflags, Stderr: progress})
+	var known []build.Assertion
+	file := joinPath(o.Dir, o.Package)
+	if !isCompiled(o.Package) {
+		built, err := build.Build(ctx, o)
 		if err != nil {
 			return nil, err
 		}
@@ -144,52 +140,14 @@ func programName(program string) string { return strings.TrimSuffix(filepath.Bas
 // Cache is the folder that keeps programs compiled for this machine's processor.
 func Cache() string { return cache.Cache{Dir: cache.Dir()}.Path(cache.MachineCode) }
 
-// nodeOptions are what each node's program sees.
-func (w *World) nodeOptions() ([]guest.Options, error) {
-	given := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(w.Files)) {
-		text, err := os.ReadFile(filepath.Join(w.Folder, w.Files[name]))
-		if err != nil {
-			return nil, w.errorAt("files."+name, "%v; name a file relative to this one, for example: {/etc/server.conf: server.conf}", err)
-		}
-		given[strings.TrimPrefix(name, "/")] = string(text)
-	}
-	hosts := w.hosts()
-	list := make([]guest.Options, len(w.Nodes))
-	for i, n := range w.Nodes {
-		own := strings.NewReplacer("{name}", n.Name, "{address}", guest.Address(hosts[n.Name]))
-		o := guest.Options{Name: n.Name, Hosts: hosts, Memory: int64(w.Memory), Delay: n.Delay, Files: map[string]string{}, LyingSync: w.Faults.LyingSync}
-		o.POSIX = w.Filesystem == posixRules
-		if w.Restart == "boot" {
-			o.Again = -1
-		}
-		for _, arg := range slices.Concat(Words{programName(w.Program)}, w.Args, n.Args) {
-			o.Args = append(o.Args, own.Replace(arg))
-		}
-		env := maps.Clone(w.Env)
-		if env == nil {
-			env = map[string]string{}
-		}
-		maps.Copy(env, n.Env)
-		for _, name := range slices.Sorted(maps.Keys(env)) {
-			o.Env = append(o.Env, name+"="+own.Replace(env[name]))
-		}
-		for _, name := range slices.Sorted(maps.Keys(given)) {
-			o.Files[name] = own.Replace(given[name])
-		}
-		list[i] = o
-	}
-	return list, nil
-}
-
 // The length of the fault phase.
 const (
 	defaultFaultTime = 20 * time.Second
 	leastFaultTime   = 4 * time.Microsecond // faults that never end are drawn in its last quarter
 )
 
-// faultSpace has the faults that a program on real machines must survive: also those of disks that lose what was not synced.
-func (w *World) faultSpace() nemesis.Space {
+// commonFaultSpace has the faults that a program on real machines must survive: also those of disks that lose what was not synced.
+func (w *World) commonFaultSpace() nemesis.Space {
 	s := nemesis.DefaultSpace(w.Name)
 	s.Nodes = nemesis.Range[int]{Min: len(w.Nodes), Max: len(w.Nodes)}
 	lasts := cmp.Or(w.Faults.Time, defaultFaultTime)
@@ -239,7 +197,11 @@ func (w *World) faultSpace() nemesis.Space {
 
 // buildRun adds the programs, their clients and the workload to a run, with all checks.
 func (w *World) buildRun(r *harness.Run, c cluster) {
-	expectAssertions(r, c.program.assertions)
+	for _, list := range c.versions {
+		for _, v := range list {
+			expectAssertions(r, v.assertions)
+		}
+	}
 	watchAssertions(r)
 	var bench *maelstrom.Cluster
 	if w.Maelstrom.Workload != "" {
@@ -247,7 +209,9 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	}
 	contact := w.watchContacts(r)
 	loopback := &loopbackLog{run: r}
-	running := watchPrograms(r, w.addNodes(r, c, bench, contact, loopback), w.watchOutput(r))
+	ro := w.newRoster(r, c.versions)
+	w.addNodes(ro, c, bench, contact, loopback)
+	running := watchPrograms(ro, w.watchOutput(ro))
 	if c.awaitsSetup && w.honoursSetup() {
 		w.awaitSetup(r, running, loopback)
 	}
@@ -270,14 +234,15 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 }
 
 // addNodes adds a machine with the program for each node. bench is nil without Maelstrom.
-func (w *World) addNodes(r *harness.Run, c cluster, bench *maelstrom.Cluster, contact func(a, b sim.NodeID), loopback *loopbackLog) []life {
-	lives := make([]life, len(c.nodes))
+func (w *World) addNodes(ro *roster, c cluster, bench *maelstrom.Cluster, contact func(a, b sim.NodeID), loopback *loopbackLog) {
+	r := ro.run
 	for i, o := range c.nodes {
-		lives[i].command = w.commandLine(o.Args)
-		o.Contact = func(peer sim.NodeID) { contact(sim.NodeID(i+1), peer) }
-		o.LoopbackOnly = func(port uint16) { loopback.add(sim.NodeID(i+1), port) }
+		n := &ro.nodes[i]
+		o.Contact = func(peer sim.NodeID) { contact(n.id, peer) }
+		o.LoopbackOnly = func(port uint16) { loopback.add(n.id, port) }
 		o.Line = func(env sim.Env, line string) {
-			lives[i].recordLine(r, line)
+			n.recordLine(r, line)
+			ro.matchReadiness(n, line)
 			if bench != nil {
 				bench.Hear(i, line)
 			}
@@ -286,7 +251,13 @@ func (w *World) addNodes(r *harness.Run, c cluster, bench *maelstrom.Cluster, co
 		if bench != nil {
 			o.Console = bench.Console(i)
 		}
-		r.World.Add(c.program.Nodes(o))
+		if n.group.configure != nil {
+			n.group.configure(r, &o)
+		} else if w.changesPerRun() {
+			ro.supervise(n, &o)
+		}
+		n.command = w.commandLine(o.Args)
+		r.World.Add(n.versions[0].Nodes(o))
+		ro.probeReadiness(n)
 	}
-	return lives
 }

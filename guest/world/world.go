@@ -18,6 +18,8 @@ type World struct {
 
 	// Program is a main package, such as ./cmd/server, or a file that seedbed build has made.
 	Program string `yaml:"program"`
+	// Module is the directory of the program's go.mod, which Program is then relative to; empty means Folder.
+	Module string `yaml:"module"`
 	// Tags are those that programs are built with, such as enable_antithesis_sdk.
 	Tags Tags `yaml:"tags"`
 	// Ldflags are the linker's flags for them, of which only -X has an effect.
@@ -41,6 +43,27 @@ type World struct {
 	// AllowPanics lists the panics and fatal runtime errors that are no finding.
 	AllowPanics PanicRules `yaml:"allow_panics"`
 
+	// Groups take the place of Nodes where there are several programs.
+	Groups Groups `yaml:"groups"`
+	// Tolerates is how many nodes may stay broken for ever.
+	Tolerates Tolerance `yaml:"tolerates"`
+	// Ready says when a node is ready: for groups that start after its own, and to complete its join.
+	Ready Readiness `yaml:"ready"`
+	// Settings are drawn per seed, and fill in their placeholders in Args, Env and Files.
+	Settings map[string]Setting `yaml:"settings"`
+
+	// Versions, oldest first, are what plans upgrade nodes through. Upgrade is short for two: Program, and it.
+	Versions []Version `yaml:"versions"`
+	Upgrade  Version   `yaml:"upgrade"`
+	// Rollback, if false, forbids returning to an earlier version.
+	Rollback *bool `yaml:"rollback"`
+	// Against, unless empty, is a git revision. Then each program has two versions: that commit's, and the working tree's.
+	Against string `yaml:"-"`
+
+	// Spares is the number of further nodes, which start when an operator has them join. Such a node gets SpareArgs after its others.
+	Spares    int   `yaml:"spares"`
+	SpareArgs Words `yaml:"spare_args"`
+
 	// Output says what lines that programs print mean.
 	Output  []Line  `yaml:"output"`
 	Clients Clients `yaml:"clients"`
@@ -53,7 +76,8 @@ type World struct {
 	// retransmit; 0 means a minute.
 	Recovery time.Duration `yaml:"recovery"`
 
-	lines yamlform.Lines // of the fields; nil unless it was read from a file
+	lines  yamlform.Lines // of the fields; nil unless it was read from a file
+	groups []*Group       // nil unless it is resolved
 }
 
 // PanicRule allows some panics. The zero rule allows all.
@@ -69,7 +93,11 @@ type Node struct {
 	Env   map[string]string `yaml:"env"`
 	Delay time.Duration     `yaml:"delay"` // until its program starts for the first time
 
-	counted bool // Count chose its name; see withMaelstromNames
+	// Program, unless empty, takes the place of the common one, and of its versions.
+	Program string `yaml:"program"`
+
+	counted bool   // Count chose its name; see withMaelstromNames
+	group   *Group // set by World.resolve
 }
 
 // Line says what it means that a program prints a line which matches.
@@ -86,6 +114,10 @@ type Line struct {
 	Excuse string `yaml:"excuse"`
 	// OneNode is the property that two nodes violate if both print such lines with the same texts in the groups of Match: "one leader a term".
 	OneNode string `yaml:"one_node"`
+
+	// Set by World.resolve.
+	path  string // of the rule in errors
+	group *Group // whose lines it applies to; nil for all
 }
 
 // Clients run a workload against the nodes, over HTTP or through a program.

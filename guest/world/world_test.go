@@ -154,6 +154,7 @@ func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
 
 // scenarioOfServers has servers in Go in place of the world's program, and no faults.
 func scenarioOfServers(w *World, servers func(sim.NodeID) sim.Node) *harness.Scenario {
+	w = w.resolve()
 	s := &harness.Scenario{Name: w.Name, Space: w.faultSpace(), Tail: tail, Judge: judgeClients, Build: func(r *harness.Run) {
 		r.AddServers(servers)
 		served := w.addClients(r, nil, w.watchContacts(r))
@@ -223,6 +224,7 @@ func TestWhoWaitsInVainIsToldOfAProgramThatDoesNotRun(t *testing.T) {
 func TestWhatBelongsToOneNode(t *testing.T) {
 	match := Pattern{regexp.MustCompile(`leads (term \d+)|stands for (term \d+)`)}
 	w := &World{Name: "x", Program: "-", Nodes: Count(2), Output: []Line{{Match: match, OneNode: "one leader a term"}}}
+	w = w.resolve()
 	for said, want := range map[[2]string]checkers.Verdict{
 		{"n1 leads term 1", "n2 leads term 2"}:      checkers.Valid,
 		{"n1 leads term 1", "n2 leads term 1"}:      checkers.Invalid,
@@ -237,7 +239,7 @@ func TestWhatBelongsToOneNode(t *testing.T) {
 					}
 				})
 			})
-			w.watchOutput(r)
+			w.watchOutput(&roster{world: w, run: r})
 		}}
 		p := s.Plan(1)
 		p.Faults = nil

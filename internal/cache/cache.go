@@ -36,12 +36,13 @@ const (
 	Overlays    Area = "build/files"      // source files that the build adds or replaces
 	Workspaces  Area = "build/workspaces" // copies of go.work
 	Toolchains  Area = "build/toolchains" // links to Go releases in the module cache
+	Sources     Area = "build/sources"    // other versions of the user's programs
 	MachineCode Area = "machine"          // programs compiled for this CPU
 
 	oldToolchains Area = "build/releases" // written by earlier versions, and only ever evicted
 )
 
-var areas = []Area{Programs, Overlays, Workspaces, Toolchains, MachineCode, oldToolchains}
+var areas = []Area{Programs, Overlays, Workspaces, Toolchains, Sources, MachineCode, oldToolchains}
 
 // entryName matches what this and earlier versions create. Nothing else is removed, because SEEDBED_CACHE may name a
 // directory that also holds the user's files.

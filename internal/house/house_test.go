@@ -82,7 +82,9 @@ var rules = []rule{
 	{pkg: "guest", ours: "internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
-	{pkg: "guest/world", ours: "internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},
+	{pkg: "internal/placeholders"},
+	{pkg: "internal/checkout", ours: "internal/cache"},
+	{pkg: "guest/world", ours: "internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},
 	{pkg: "guest/build", ours: "guest/wasm internal/cache"},                                          // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 

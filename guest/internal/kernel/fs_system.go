@@ -78,6 +78,11 @@ func (m *Machine) formatHosts() string {
 			fmt.Fprintf(&hosts, "%s %s\n", Address(m.config.Hosts[name]), name)
 		}
 	}
+	for _, alias := range slices.Sorted(maps.Keys(m.config.Aliases)) {
+		for _, id := range m.config.Aliases[alias] {
+			fmt.Fprintf(&hosts, "%s %s\n", Address(id), alias)
+		}
+	}
 	return hosts.String()
 }
 

@@ -15,6 +15,8 @@ type Config struct {
 	LyingSync bool                  // syncs report success before the disk has the data
 	TimeZones string                // a zip archive without compression, as the toolchain's lib/time/zoneinfo.zip; may be empty
 
+	Aliases map[string][]sim.NodeID // names with the addresses of several machines
+
 	// The following may be nil.
 	Contact      func(peer sim.NodeID) // the program has connected to another node, or has received a datagram from one
 	LoopbackOnly func(port uint16)     // another node was turned away at a port that is bound to a loopback address
@@ -36,6 +38,7 @@ type Machine struct {
 	heard    map[sim.NodeID]bool // nodes from which a message has arrived since the process started
 	stopping bool                // a signal was sent, and the supervisor is to wait for Start
 
+	notified   bool // see IdleUntilNotified
 	signalled  bool // see WasSignalled
 	failedSync bool // see HasFailedSync
 }
@@ -89,6 +92,12 @@ func (m *Machine) receiveMail(mail sim.Mail) {
 		if m.process != nil {
 			m.process.queueSignal(int(timer.Key))
 		}
+	case timer.Name == notifyTimer:
+		m.notified = true
+		if m.process != nil && timer.Key != 0 {
+			m.signalled = true
+			m.process.queueSignal(int(timer.Key))
+		}
 	case timer.Name == startTimer:
 		m.stopping = false
 		m.setKillBeforeSync(0)
@@ -113,6 +122,13 @@ func (m *Machine) IdleFor(d time.Duration) {
 // IdleWhileStopping runs the machine without a process until Start.
 func (m *Machine) IdleWhileStopping() {
 	for m.stopping {
+		m.waitForEvent(Never)
+	}
+}
+
+// IdleUntilNotified runs the machine without a process until the next Notify.
+func (m *Machine) IdleUntilNotified() {
+	for m.notified = false; !m.notified; {
 		m.waitForEvent(Never)
 	}
 }

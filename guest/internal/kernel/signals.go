@@ -12,11 +12,17 @@ import (
 const (
 	signalTimer = "signal"
 	startTimer  = "start"
+	notifyTimer = "notify" // as signalTimer, but the supervisor does not wait for startTimer
 )
 
 // Signal sends a signal to the process of a node, and marks the machine as stopping.
 func Signal(env sim.Env, number int) {
 	env.SetTimer(sim.Timer{Name: signalTimer, Key: uint64(number)}, 0)
+}
+
+// Notify sends a signal, unless the number is 0, and wakes a machine in IdleUntilNotified.
+func Notify(env sim.Env, number int) {
+	env.SetTimer(sim.Timer{Name: notifyTimer, Key: uint64(number)}, 0)
 }
 
 // Start ends the stopping of a node's machine.

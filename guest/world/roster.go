@@ -1,0 +1,215 @@
+package world
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// roster is the state of all nodes in one run: which are members, which version each runs, and which are ready. It acts as their
+// supervisor.
+type roster struct {
+	world *World
+	run   *harness.Run
+	nodes []nodeState // in the order of their ids
+
+	readyGroups map[*Group]bool
+}
+
+// membership is a node's relation to its group. While it is joining or leaving, the group may or may not count it.
+type membership int
+
+const (
+	member membership = iota
+	spare
+	joining
+	leaving
+	removed
+)
+
+type nodeState struct {
+	launch // of its next start
+	life
+	name     string
+	group    *Group
+	versions []*executable
+	files    map[string]string // that its machine boots with
+
+	membership membership
+	held       bool // its program must not start
+	ready      bool // it has been, since its disk was new
+	started    int  // the version of the latest start
+	starts     int
+}
+
+func (w *World) newRoster(r *harness.Run, versions [][]*executable) *roster {
+	ro := &roster{world: w, run: r, nodes: make([]nodeState, len(w.Nodes)), readyGroups: map[*Group]bool{}}
+	for i, n := range w.Nodes {
+		id := sim.NodeID(i + 1)
+		ro.nodes[i] = nodeState{launch: launch{id: id, settings: r.Plan.Settings}, name: n.Name, group: n.group, versions: versions[i]}
+		if slices.Contains(n.group.spares, id) {
+			ro.nodes[i].membership, ro.nodes[i].held = spare, true
+		}
+	}
+	r.Operator = func(f nemesis.Fault, on *nemesis.Scene, _ sim.NodeID) {
+		if f, ok := f.(Upgrade); ok {
+			ro.upgrade(f, on)
+		}
+	}
+	return ro
+}
+
+func (ro *roster) node(id sim.NodeID) *nodeState { return &ro.nodes[id-1] }
+
+// members lists the nodes of a group that clients may use now. There is always at least one.
+func (ro *roster) members(g *Group) []sim.NodeID {
+	return slices.DeleteFunc(g.ids(), func(id sim.NodeID) bool { return ro.node(id).membership != member })
+}
+
+// core lists the nodes that must be healthy once faults are over: those of the plan's core that are members now. A nil group stands
+// for all groups.
+func (ro *roster) core(g *Group) []sim.NodeID {
+	return slices.DeleteFunc(ro.run.Core(), func(id sim.NodeID) bool {
+		n := ro.node(id)
+		return n.membership != member || g != nil && n.group != g
+	})
+}
+
+// supervise has the plan decide what a node runs, and when.
+func (ro *roster) supervise(n *nodeState, o *guest.Options) {
+	if len(ro.world.Settings) > 0 {
+		o.Files = ro.world.expandFiles(n.launch)
+	}
+	o.Files = maps.Clone(o.Files) // a join changes them
+	n.files = o.Files
+	o.Launch = func(o *guest.Options) *guest.Program {
+		if n.held || ro.findAwaitedGroup(n.group) != nil {
+			return nil
+		}
+		v := n.versions[n.version]
+		o.Args, o.Env = ro.world.expandCommand(n.launch)
+		o.Env, o.Assert = append(o.Env, v.listening.Env...), v.listening.Assert
+		n.command, n.started = ro.world.commandLine(o.Args), n.version
+		n.starts++
+		if n.group.Ready == (Readiness{}) {
+			ro.markReady(n)
+		}
+		return v.Program
+	}
+}
+
+// terminationGrace is how long a program has between SIGTERM and SIGKILL.
+const terminationGrace = 5 * time.Second
+
+// terminate ends a node's current program, if that is still wanted once the node can be reached.
+func (ro *roster) terminate(n *nodeState, wanted func() bool) {
+	const sigkill, sigterm = 9, 15
+	world, starts := ro.run.World, n.starts
+	send := func(signal int, then func()) {
+		runOnNode(world, n.id, func(env sim.Env) {
+			if n.starts == starts && n.runs && wanted() {
+				guest.Notify(env, signal)
+				then()
+			}
+		})
+	}
+	send(sigterm, func() {
+		world.At(world.Now().Add(terminationGrace), func() { send(sigkill, func() {}) })
+	})
+}
+
+// wake has an idle machine see whether its program may start.
+func (ro *roster) wake(id sim.NodeID) {
+	world := ro.run.World
+	world.At(world.Now(), func() { runOnNode(world, id, func(env sim.Env) { guest.Notify(env, 0) }) })
+}
+
+// Readiness says when a node is ready, by one of its fields. The zero value means: once its program has started.
+type Readiness struct {
+	Port uint16  `yaml:"port"` // on which it listens for other machines
+	Log  Pattern `yaml:"log"`  // matches a line that it prints
+}
+
+// readinessInterval is the time between two probes of a port.
+const readinessInterval = 50 * time.Millisecond
+
+// probeReadiness watches a node's port until it is ready.
+func (ro *roster) probeReadiness(n *nodeState) {
+	world, port := ro.run.World, n.group.Ready.Port
+	if port == 0 || n.ready || n.held {
+		return
+	}
+	world.At(world.Now().Add(readinessInterval), func() {
+		if node, ok := world.Node(n.id).(sim.Inspector); ok && world.Up(n.id) {
+			if state, _ := node.Inspect().(guest.State); slices.Contains(state.Listens, port) && !slices.Contains(state.Loopback, port) {
+				ro.markReady(n)
+			}
+		}
+		ro.probeReadiness(n)
+	})
+}
+
+func (ro *roster) matchReadiness(n *nodeState, line string) {
+	if log := n.group.Ready.Log; !n.ready && log.Regexp != nil && log.MatchString(line) {
+		ro.markReady(n)
+	}
+}
+
+func (ro *roster) markReady(n *nodeState) {
+	n.ready = true
+	if ro.readyGroups[n.group] {
+		return
+	}
+	// Waiting for all nodes would wait for ever where one stays broken.
+	unready := slices.DeleteFunc(slices.Clone(n.group.founders), func(id sim.NodeID) bool { return ro.node(id).ready })
+	if len(unready) > n.group.tolerated() {
+		return
+	}
+	ro.readyGroups[n.group] = true
+	for i := range ro.nodes {
+		if slices.Contains(ro.nodes[i].group.After, n.group.Name) {
+			ro.wake(ro.nodes[i].id)
+		}
+	}
+}
+
+// findAwaitedGroup returns a group that keeps g from starting, or nil.
+func (ro *roster) findAwaitedGroup(g *Group) *Group {
+	for _, name := range g.After {
+		if other := ro.world.findGroup(name); !ro.readyGroups[other] {
+			return other
+		}
+	}
+	return nil
+}
+
+// describeUnready says why a node is not ready.
+func (n *nodeState) describeUnready() string {
+	switch ready := n.group.Ready; {
+	case n.starts == 0:
+		return n.name + " has not started"
+	case ready.Port != 0:
+		return fmt.Sprintf("%s has not listened on port %d", n.name, ready.Port)
+	case ready.Log.Regexp != nil:
+		return fmt.Sprintf("%s has printed no line that matches %s", n.name, ready.Log)
+	}
+	return n.name + " does not keep running"
+}
+
+// describeAwaitedGroup says what keeps a node from starting, following the dependencies to their end.
+func (ro *roster) describeAwaitedGroup(n *nodeState) string {
+	awaited := ro.findAwaitedGroup(n.group)
+	for next := awaited; next != nil; next = ro.findAwaitedGroup(next) {
+		awaited = next
+	}
+	first := ro.node(awaited.founders[slices.IndexFunc(awaited.founders, func(id sim.NodeID) bool { return !ro.node(id).ready })])
+	ro.run.Diagnose(harness.Diagnosis{Symptom: awaited.title() + " is not ready"})
+	return fmt.Sprintf("%s has not started, because %s never became ready: %s\ncommand line: %s",
+		n.name, awaited.title(), first.describeUnready(), first.command)
+}
