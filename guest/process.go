@@ -30,6 +30,7 @@ type process struct {
 	printed int    // bytes, without a pause
 	last    string // the latest line
 	why     string // the program said that it dies: of a panic, or a fatal error
+	exited  bool   // its memory may belong to another process
 	starved bool   // more memory was asked for than there is
 }
 

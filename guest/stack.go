@@ -39,7 +39,7 @@ func (n *node) SetHooks(h *unwind.Hooks) { n.hooks = h }
 
 // Suspend implements unwind.Target.
 func (n *node) Suspend() (*unwind.Process, error) {
-	if n.process == nil || n.process.kernel == nil {
+	if n.process == nil || n.process.kernel == nil || n.process.exited {
 		return nil, nil
 	}
 	return n.process.suspend()
@@ -92,6 +92,7 @@ func findInterrupted(err error) string {
 
 // reportExit tells the hooks that the process ends.
 func (g *process) reportExit() {
+	defer func() { g.exited = true }()
 	if g.hooks == nil {
 		return
 	}

@@ -134,3 +134,12 @@ func TestNoRunOutlivesALoopThatStopsEarly(t *testing.T) {
 	require.Len(t, slices.Collect(s.Runs(slices.Values(seeds), len(seeds))), len(seeds))
 	assert.Equal(t, begun.Load(), early, "tests that had begun when the loop ended")
 }
+
+func TestATimeoutShowsTheGoroutinesThatMatter(t *testing.T) {
+	var reports []string
+	for r := range bank(t, "Waits", "WAIT=1").Runs(slices.Values([]uint64{1, 2}), 1) {
+		reports = append(reports, r.Report())
+	}
+	assert.Regexp(t, `goroutines that matter:\n.*for 1m0s\)\n +bank.*TestWaits \(bank_test.go:\d+\)\n$`, reports[0])
+	assert.NotContains(t, reports[1], "goroutines that matter", "the same hang is not replayed again")
+}

@@ -52,6 +52,14 @@ func (g *Group) add(member Goroutine) {
 	}
 }
 
+// absorb adds the goroutines of a group that began to wait later.
+func (g *Group) absorb(other *Group) {
+	g.Count, g.IDs = g.Count+other.Count, slices.Concat(g.IDs, other.IDs)
+	if other.Latest.Step > g.Latest.Step {
+		g.Latest = other.Latest
+	}
+}
+
 // IsSystem reports whether the goroutines are the runtime's own, such as those of the garbage collector.
 func (g *Group) IsSystem() bool {
 	return strings.HasPrefix(g.CreatedBy.Function, "runtime.") && len(g.Stack.Own()) == 0

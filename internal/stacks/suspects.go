@@ -39,6 +39,8 @@ const (
 const (
 	// longWait separates being stuck from ordinary contention.
 	longWait = 2 * time.Second
+	// longestTimeout is more than most network timeouts. A shorter wait of an ordinary kind is probably one round of a retry loop.
+	longestTimeout = 15 * time.Second
 	// pile is how many goroutines must wait in one place to pile up.
 	pile = 4
 	// sampleEvery is the virtual time between two looks at a healthy run.
@@ -142,12 +144,14 @@ func rankPrograms(programs []Program, healthy habits) (suspects []Suspect) {
 		}
 	}
 	for i := range programs {
+		first := len(suspects)
 		for _, g := range groups[i] {
 			s := Suspect{Group: g, Nodes: []string{programs[i].Name}, Seen: programs[i].Seen}
 			if s.rank, s.Reason = rankGroup(&g, &programs[i], healthy, peers[placeOf(&g)] > 1); s.rank != idle {
 				suspects = append(suspects, s)
 			}
 		}
+		promoteHolder(suspects[first:])
 	}
 	// Within a rank, the earliest wait is the likeliest cause of the others.
 	slices.SortStableFunc(suspects, func(a, b Suspect) int {
@@ -168,9 +172,11 @@ func rankGroup(g *Group, p *Program, healthy habits, onPeers bool) (rank, string
 	usual, known := healthy[placeOf(g)]
 	stuck := g.waits() && (waited >= longWait || p.Exit.Deadlocked)
 	piles := g.Count >= pile && g.Count > 2*usual.most && g.Latest.At.Sub(g.Since.At) >= longWait
+	novel := own && healthy != nil && !known && !onPeers
+	const notSeen = "not seen without faults"
 	switch {
-	case !stuck && own && healthy != nil && !known && !onPeers:
-		return unusual, "not seen without faults"
+	case !stuck && novel:
+		return unusual, notSeen
 	case !stuck, usual.longest >= longWait && !piles:
 		return idle, ""
 	case g.isBlocked():
@@ -183,17 +189,40 @@ func rankGroup(g *Group, p *Program, healthy habits, onPeers bool) (rank, string
 		return abandoned, ""
 	case p.Exit.Deadlocked:
 		return stalled, ""
+	case waited < longestTimeout && novel:
+		return unusual, notSeen
+	case waited < longestTimeout:
+		return idle, ""
 	case healthy != nil:
 		return stalled, "no such wait without faults"
-	case onPeers || g.Since.At.Sub(p.Started.At) < time.Second && g.State != "sync.WaitGroup.Wait": // it has had nothing to do
+	case onPeers, g.State == "sleep", g.State == "select (no cases)":
+		return idle, ""
+	case g.Since.At.Sub(p.Started.At) < time.Second && g.State != "sync.WaitGroup.Wait": // it has had nothing to do
 		return idle, ""
 	}
 	return stalled, ""
 }
 
+// promoteHolder keeps the waiters for a lock from crowding out its holder. Go's locks record no owner, so it takes the last suspect
+// that stopped before the first waiter did. The suspects are those of one program, longest wait first.
+func promoteHolder(suspects []Suspect) {
+	waiter := slices.IndexFunc(suspects, func(s Suspect) bool { return s.rank == blocked && s.wantsLock() })
+	if waiter < 0 {
+		return
+	}
+	for i, s := range slices.Backward(suspects) {
+		if s.Since.Step <= suspects[waiter].Since.Step && !s.wantsLock() && s.rank <= blocked {
+			suspects[i].rank, suspects[i].Reason = blocked, "it may hold the lock that others wait for"
+			return
+		}
+	}
+}
+
+func (g *Group) wantsLock() bool { return strings.HasSuffix(g.State, "Lock") }
+
 // isBlocked reports whether the goroutines wait for something that correct programs grant soon.
 func (g *Group) isBlocked() bool {
-	return g.Sends || strings.HasSuffix(g.State, "Lock") || g.State == "semacquire" || strings.HasSuffix(g.State, "(nil chan)")
+	return g.Sends || g.wantsLock() || g.State == "semacquire" || strings.HasSuffix(g.State, "(nil chan)")
 }
 
 func (g *Group) isListening() bool { return g.calls("internal/poll.(*FD).Accept") }
@@ -208,13 +237,15 @@ func (g *Group) calls(functions ...string) bool {
 	return slices.ContainsFunc(g.Stack, func(f unwind.Frame) bool { return slices.Contains(functions, f.Function) })
 }
 
-// mergeNodes lists a place once, even if goroutines of several nodes wait there.
+// mergeNodes lists a place once, even if goroutines of several nodes or origins wait there.
 func mergeNodes(suspects []Suspect) (merged []Suspect) {
 	index := map[string]int{}
 	for _, s := range suspects {
 		key := fmt.Sprint(s.State, s.Stack)
 		if i, known := index[key]; !known {
 			index[key], merged = len(merged), append(merged, s)
+		} else if merged[i].Nodes[0] == s.Nodes[0] {
+			merged[i].absorb(&s.Group)
 		} else if !slices.Contains(merged[i].Nodes, s.Nodes[0]) {
 			merged[i].Nodes = append(merged[i].Nodes, s.Nodes[0])
 		}

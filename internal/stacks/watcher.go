@@ -121,9 +121,6 @@ func (w *Watcher) watchNode(id sim.NodeID) {
 
 // noteActivity records which goroutines have run since the previous call. It returns the process, or nil if there is none.
 func (w *Watcher) noteActivity(n *watchedNode) *unwind.Process {
-	if !n.runs && !w.world.Up(n.program.Node) { // after a crash, the memory belongs to another process
-		return nil
-	}
 	p, err := n.target.Suspend()
 	if w.err = cmp.Or(w.err, err); p == nil {
 		return nil
