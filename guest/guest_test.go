@@ -206,8 +206,8 @@ func TestASupervisorStartsAProgramAgain(t *testing.T) {
 func TestTheEndOfAProgramSaysWhy(t *testing.T) {
 	for deeds, why := range map[string]guest.Ended{
 		"panic=oops": {Code: 2, Why: `panic: oops`},
-		"spin":       {Code: 137, Exhausted: "calls", Why: "it computes without a pause, in main.init.func"},
-		"stat":       {Code: 137, Exhausted: "calls", Why: "it computes without a pause, in "},
+		"spin":       {Code: 137, Exhausted: "calls", Why: "it computes without a pause, in main.spin (main.go:"},
+		"stat":       {Code: 137, Exhausted: "calls", Why: "it computes without a pause, in os.Stat (stat.go:"},
 		"memory":     {Code: 2, Exhausted: "memory", Why: "it asked for more than 64 MiB of memory"},
 		"print":      {Code: 137, Exhausted: "output", Why: "it printed more than 64 MiB without a pause"},
 	} {

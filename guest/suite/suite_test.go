@@ -140,6 +140,6 @@ func TestATimeoutShowsTheGoroutinesThatMatter(t *testing.T) {
 	for r := range bank(t, "Waits", "WAIT=1").Runs(slices.Values([]uint64{1, 2}), 1) {
 		reports = append(reports, r.Report())
 	}
-	assert.Regexp(t, `goroutines that matter:\n.*for 1m0s\)\n +bank.*TestWaits \(bank_test.go:\d+\)\n$`, reports[0])
+	assert.Regexp(t, `goroutines that matter:\n +1 goroutine: select \(no cases\), since 0\.\d+s .*\n +bank.*TestWaits \(bank_test.go:\d+\)\n$`, reports[0])
 	assert.NotContains(t, reports[1], "goroutines that matter", "the same hang is not replayed again")
 }

@@ -32,7 +32,13 @@ func (s *Suite) explainHang(r *Run, explained map[string]bool) {
 	quiet.runWatched(r.Seed, watcher)
 	programs := watcher.Programs()
 	for i := range programs {
-		programs[i].Ended = false // the goroutines at its end are the point
+		p := &programs[i]
+		p.Ended, p.Name = false, "" // the goroutines at its end are the point, and there is only one node
+		// Tests start at a random time of day, but their users count from the start.
+		for k := range p.Goroutines {
+			p.Goroutines[k].Since.At -= p.Started.At
+		}
+		p.Seen.At, p.Started.At = p.Seen.At-p.Started.At, 0
 	}
 	if text := stacks.FormatSuspects(stacks.Rank(programs)); text != "" {
 		r.suspects = "    " + strings.ReplaceAll(text, "\n", "\n    ") + "\n"

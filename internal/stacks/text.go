@@ -123,7 +123,7 @@ func FormatSuspect(s Suspect) string {
 }
 
 func (s *Suspect) headline() string {
-	text := s.Nodes[0] + ": " + s.summarize(s.Seen)
+	text := strings.TrimPrefix(s.Nodes[0]+": ", ": ") + s.summarize(s.Seen)
 	if len(s.Nodes) > 1 {
 		text += "; also on " + strings.Join(s.Nodes[1:], ", ")
 	}
