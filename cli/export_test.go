@@ -36,6 +36,11 @@ func TestExport(t *testing.T) {
 			require.Contains(t, stderr, recording+`: elle supports only list appends and list reads; operation #0 at step 14 does not qualify: put d "v1;"`)
 			continue
 		}
+		if f.Name == "pcapng" {
+			require.Equal(t, 2, code)
+			require.Contains(t, stderr, recording+": these steps have no TCP or UDP packets")
+			continue
+		}
 		require.Zero(t, code, stderr)
 		require.NotEmpty(t, stdout)
 		file := filepath.Join(dir, "7."+f.Name)

@@ -18,10 +18,14 @@ import (
 
 func (a *app) traceCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "trace FILE [--from-step K] [--to-step K] [--node NODE] [--json]",
+		Use:   "trace FILE [--from-step K] [--to-step K] [--node NODE] [--messages] [--json]",
 		Short: "Print the steps of a trace.",
 		Long: `Print a trace: a header, then one line per step with its number, time, node, kind, payload and the change in the node's
-state. Printing a range of steps reads only that part of the file.`,
+state. Printing a range of steps reads only that part of the file.
+
+For real programs, --messages prints requests, responses and connection events instead, one per line, in the order in
+which they were sent. HTTP/1, HTTP/2, gRPC and RESP are decoded, and other protocols are shown by size. With --node it
+prints what that node sent or was sent, and with --json one object per message, without a header.`,
 		Example: a.examples(
 			"run {scenario} --seed 7 --trace 7.trace", "record a trace",
 			"trace 7.trace", "print all steps",
@@ -30,6 +34,7 @@ state. Printing a range of steps reads only that part of the file.`,
 	}
 	window := newWindow(c, "print")
 	node := newOption(c, "node", "NODE", "print the steps of this node only: n1, c1, or - for the simulator", nodeName)
+	messages := newFlag(c, "messages", "print the messages of real programs, not the steps")
 	asJSON := newSwitch(c, "print JSON: one line for the header, then one per step")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {
@@ -46,12 +51,19 @@ state. Printing a range of steps reads only that part of the file.`,
 			return err
 		}
 		steps := file.Window(first, last)
+		var only *sim.NodeID
 		if node.given {
 			id, err := findNode(&header, node.value)
 			if err != nil {
 				return err
 			}
-			steps = ofNode(steps, id)
+			steps, only = ofNode(steps, id), &id
+		}
+		if messages.value {
+			if err := a.listMessages(file.Reader, first, last, only, asJSON.value); err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
+			return nil
 		}
 		show := a.showTrace
 		if asJSON.value {

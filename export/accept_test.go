@@ -29,7 +29,7 @@ func TestReadersAccept(t *testing.T) {
 	}
 	files := []string{}
 	add := func(name string, r export.Run) {
-		for _, f := range export.Formats {
+		for _, f := range modelFormats {
 			out, err := os.Create(filepath.Join(t.TempDir(), name+"."+f.Name))
 			require.NoError(t, err)
 			if f.Write(out, r) == nil {
@@ -39,7 +39,7 @@ func TestReadersAccept(t *testing.T) {
 		}
 	}
 	add("shelf", recorded(t, shelf, shelfPlan))
-	require.Len(t, files, len(export.Formats))
+	require.Len(t, files, len(modelFormats))
 	part := catalogued(t, "raft/kv", 7)
 	part.First, part.Last = 100, 400
 	add("raft", part)

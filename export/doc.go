@@ -18,4 +18,7 @@
 //	elle      likewise
 //	mermaid   at most the 50,000 characters that Mermaid draws
 //	jsonl     nothing
+//	pcapng    the faults and outages of the window
+//
+// For a run of real programs, every format also holds its packets and messages.
 package export

@@ -2,12 +2,14 @@ package export
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"iter"
 	"math"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/wire"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -29,6 +31,7 @@ var Formats = []*Format{
 	{Name: "otlp", Doc: "spans of OpenTelemetry, as OTLP JSON", write: (*exporter).otlp},
 	{Name: "mermaid", Doc: "a sequence diagram for Mermaid, of a short run or a part of one", write: (*exporter).mermaid},
 	{Name: "jsonl", Doc: "JSON lines: the header, then a line per step", write: (*exporter).jsonLines},
+	{Name: "pcapng", Doc: "the TCP and UDP packets of real programs, for Wireshark", write: (*exporter).pcapng},
 }
 
 // Find returns the format of a name; nil if there is none.
@@ -64,7 +67,11 @@ func (f *Format) Write(w io.Writer, r Run) error {
 	if r.First <= r.Last && r.Last-r.First >= math.MaxUint32 {
 		return fmt.Errorf("steps %d to %d are too many to export at once", r.First, r.Last)
 	}
-	e := &exporter{Run: r, header: r.Trace.Header(), w: bufio.NewWriterSize(w, 1<<16)}
+	traffic, err := wire.Read(r.Trace)
+	if err != nil {
+		return err
+	}
+	e := &exporter{Run: r, header: r.Trace.Header(), traffic: traffic, w: bufio.NewWriterSize(w, 1<<16)}
 	if err := f.write(e); err != nil {
 		e.w.Flush() // what there is of it; the error says that it is not all
 		return err
@@ -75,12 +82,22 @@ func (f *Format) Write(w io.Writer, r Run) error {
 // exporter is one export. Errors of its writer show when it is flushed.
 type exporter struct {
 	Run
-	header trace.Header
-	w      *bufio.Writer
+	header  trace.Header
+	traffic *wire.Traffic
+	w       *bufio.Writer
 }
 
-// steps yields the steps of the window.
-func (e *exporter) steps() iter.Seq2[trace.Step, error] { return e.Trace.Window(e.First, e.Last) }
+// steps yields the steps of the window. A packet that ends a message of a real program has the text of that message.
+func (e *exporter) steps() iter.Seq2[trace.Step, error] {
+	return func(yield func(trace.Step, error) bool) {
+		for s, err := range e.Trace.Window(e.First, e.Last) {
+			s.Text = cmp.Or(e.traffic.Label(s.N), s.Text)
+			if !yield(s, err) {
+				return
+			}
+		}
+	}
+}
 
 // skim hands the steps of the window to f, without texts.
 func (e *exporter) skim(f func(s *sim.Step)) error {

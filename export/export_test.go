@@ -23,11 +23,14 @@ import (
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
+// modelFormats are the formats that a run of models can be exported in.
+var modelFormats = slices.DeleteFunc(slices.Clone(export.Formats), func(f *export.Format) bool { return f.Name == "pcapng" })
+
 // TestGolden compares each export of a small run with a file. UPDATE=1 rewrites the files.
 func TestGolden(t *testing.T) {
 	r := recorded(t, shelf, shelfPlan)
 	require.NotEmpty(t, r.Trace.Header().Property)
-	for _, f := range export.Formats {
+	for _, f := range modelFormats {
 		t.Run(f.Name, func(t *testing.T) {
 			file := filepath.Join("testdata", "shelf."+f.Name)
 			got := build.ReplaceAllString(written(t, f.Name, r), `"build":{}`)
@@ -46,7 +49,7 @@ var build = regexp.MustCompile(`"build":\{[^}]*\}`)
 
 func TestSameSeedSameBytes(t *testing.T) {
 	one, two := catalogued(t, "raft/kv", 7), catalogued(t, "raft/kv", 7)
-	for _, f := range export.Formats {
+	for _, f := range modelFormats {
 		if f.Name == "elle" {
 			continue // refuses this history
 		}
@@ -93,7 +96,7 @@ func (f *full) Write(p []byte) (int, error) {
 // TestErrorsOfWriting makes sure that an export cut short is never taken for a whole one.
 func TestErrorsOfWriting(t *testing.T) {
 	r := recorded(t, shelf, shelfPlan)
-	for _, f := range export.Formats {
+	for _, f := range modelFormats {
 		size := len(written(t, f.Name, r))
 		room := full(size - 1)
 		assert.ErrorIs(t, f.Write(&room, r), errFull, f.Name)

@@ -35,6 +35,8 @@ func JSONLines(w io.Writer, h trace.Header, steps iter.Seq2[trace.Step, error]) 
 	return trace.PrintJSON(w, h, steps)
 }
 
-func (e *exporter) jsonLines() error { return JSONLines(e.w, e.header, e.steps()) }
+func (e *exporter) jsonLines() error {
+	return JSONLines(e.w, e.header, e.Trace.Window(e.First, e.Last))
+}
 
 func hashText(hash uint64) string { return fmt.Sprintf("%016x", hash) }

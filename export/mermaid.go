@@ -23,7 +23,7 @@ var errLongDiagram = errors.New("a sequence diagram of these steps exceeds Merma
 
 // mermaid writes a sequence diagram: packets as they arrive, with a cross where they are lost, and as notes what nodes
 // state, what clients ask and get, crashes, pauses and faults. Each has the number of its step. Timers and syncs are left
-// out, since they are most of a run.
+// out, since they are most of a run. Real programs have an arrow for each message, not for each packet.
 func (e *exporter) mermaid() error {
 	d := diagram{exporter: e, marked: e.violation()}
 	for s, err := range e.steps() {
@@ -75,11 +75,12 @@ func (d *diagram) everybody() string {
 func (d *diagram) step(s *trace.Step) {
 	switch s.Kind {
 	case sim.KindDeliver, sim.KindDrop:
-		arrow := "->>"
-		if s.Kind == sim.KindDrop {
-			arrow = "-x"
+		if !d.traffic.IsPacket(s.N) {
+			d.addArrow(s, s.Text, s.Kind == sim.KindDeliver)
 		}
-		d.add("%s%s%s: %d %s", d.name(s.Peer), arrow, d.name(s.Node), s.N, d.label(s.Text))
+		for _, m := range d.traffic.EndingAt(s.N) {
+			d.addArrow(s, m.String(), m.Arrived)
+		}
 	case sim.KindTimer, sim.KindSync:
 	case sim.KindFault:
 		d.add("Note over %s: %d %s", everybody, s.N, d.label("fault "+s.Text))
@@ -95,6 +96,14 @@ func (d *diagram) step(s *trace.Step) {
 		}
 		d.add("Note over %s: %d VIOLATION %s: %s", over, s.N, d.label(d.header.Property), d.label(d.header.Detail))
 	}
+}
+
+func (d *diagram) addArrow(s *trace.Step, text string, arrived bool) {
+	arrow := "->>"
+	if !arrived {
+		arrow = "-x"
+	}
+	d.add("%s%s%s: %d %s", d.name(s.Peer), arrow, d.name(s.Node), s.N, d.label(text))
 }
 
 func (d *diagram) add(format string, args ...any) {

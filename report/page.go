@@ -6,6 +6,7 @@ import (
 	"embed"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"html"
 	"io"
@@ -112,17 +113,29 @@ func write(w io.Writer, title string, about any, traces ...[]byte) error {
 	io.WriteString(w, body)
 	fmt.Fprintf(w, "<script type=\"application/json\" id=\"about\">%s</script>\n", text)
 	for _, file := range traces {
-		io.WriteString(w, `<script type="application/octet-stream" class="trace">`)
-		e := base64.NewEncoder(base64.StdEncoding, w)
-		if _, err := e.Write(file); err != nil {
+		steps, traffic, err := splitTraffic(file)
+		if err != nil {
 			return err
 		}
-		if err := e.Close(); err != nil {
+		if err := errors.Join(writeData(w, "trace", steps), writeData(w, "traffic", traffic)); err != nil {
 			return err
 		}
-		io.WriteString(w, "</script>\n")
 	}
 	_, err = fmt.Fprintf(w, "<script type=\"module\">%s</script>\n</html>\n", script())
+	return err
+}
+
+// writeData embeds bytes in a page, in an element of a class.
+func writeData(w io.Writer, class string, data []byte) error {
+	fmt.Fprintf(w, `<script type="application/octet-stream" class="%s">`, class)
+	e := base64.NewEncoder(base64.StdEncoding, w)
+	if _, err := e.Write(data); err != nil {
+		return err
+	}
+	if err := e.Close(); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, "</script>\n")
 	return err
 }
 

@@ -22,6 +22,10 @@ func (s *story) asks(step *trace.Step) {
 	if step.Kind != sim.KindDeliver && step.Kind != sim.KindDrop {
 		return
 	}
+	if s.traffic.IsPacket(step.N) { // equal texts do not make two requests the same
+		s.noteRequests(step)
+		return
+	}
 	s.asked[step.Peer] = *step
 	for _, r := range s.requests {
 		if step.Peer != r.ask.Node {

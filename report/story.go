@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/wire"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -99,6 +100,9 @@ func newStory(h trace.Header) *story {
 
 // readAll reads so many steps at most, the last ones, and says which it skipped.
 func (s *story) readAll(t *trace.Reader, most uint64) (skipped []Sentence, err error) {
+	if s.traffic, err = wire.Read(t); err != nil {
+		return nil, err
+	}
 	begin, last := t.Steps()
 	first := begin
 	if last-begin >= most {
@@ -138,6 +142,7 @@ type story struct {
 	steps    []*telling  // in their order
 	trails   []*trail    // of what may be a value that it is about
 	logs     *logs
+	traffic  *wire.Traffic // of real programs
 
 	// While steps are read:
 	inputs map[sim.NodeID]trace.Step // what came last to a node
@@ -182,6 +187,7 @@ type telling struct {
 
 // read takes in the next step.
 func (s *story) read(step *trace.Step) {
+	transportOnly := s.translatePacket(step)
 	t := &telling{Step: *step}
 	node := fmt.Sprint(step.Node)
 	s.markValues(t)
@@ -203,6 +209,9 @@ func (s *story) read(step *trace.Step) {
 	}
 	switch step.Kind {
 	case sim.KindDeliver, sim.KindTimer:
+		if transportOnly {
+			return
+		}
 		s.logs.findLostRecords(step)
 		s.inputs[step.Node] = *step
 		if step.Kind == sim.KindDeliver {

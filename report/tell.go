@@ -217,7 +217,7 @@ func (s *story) between(lost losses, begun bool) (list []clause) {
 		if n.way < muchLost {
 			break
 		}
-		text := fmt.Sprintf("%d messages from %s to %s", n.way+n.down, s.name(link[0]), s.name(link[1]))
+		text := fmt.Sprintf("%d %s from %s to %s", n.way+n.down, s.lostUnit(), s.name(link[0]), s.name(link[1]))
 		if n.down > 0 {
 			text += fmt.Sprintf(" (%d of them while it is down)", n.down)
 		}

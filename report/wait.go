@@ -40,7 +40,7 @@ func (s *story) unanswered() (list []Sentence) {
 		text := fmt.Sprintf("%s waits from %s until the end of the run for %s (%s)", s.name(t.Node), t.At, brief(t.say, mostText), number)
 		if in := s.asked[t.Node]; in.N > t.N {
 			s.central[in.Node] = true
-			text += fmt.Sprintf("; its last request went to %s at %s", s.name(in.Node), in.At)
+			text += fmt.Sprintf("; %s went to %s at %s", s.describeRequest(&in), s.name(in.Node), in.At)
 			if in.Kind == sim.KindDrop {
 				text += " and was lost"
 			}

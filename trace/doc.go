@@ -22,6 +22,9 @@
 // own tables, so that a window costs the frames it touches. Inside, each field of a step has a column, and what can be
 // predicted from the frame so far is left out or stored as a difference.
 //
+// Between the last frame and the tail, the trace of real programs has blocks with their TCP and UDP packets. Only the tail refers to them,
+// so readers that know nothing of them read the file all the same.
+//
 // A text is stored as a template, in which decimal numbers are blanks, and the numbers, each as the difference from the
 // number that stood in the same blank before: "AppendEntries{Term:7 Prev:41}" repeated with Prev:42 costs three bytes
 // before compression. (The idea is that of CLP, Rodrigues, Luo and Yuan, OSDI 2021, section 3; the differences are ours.)

@@ -23,6 +23,8 @@ type Reader struct {
 	zstd   *zstd.Decoder
 	header Header
 	frames []frameInfo
+
+	packets []int64 // the offsets of the blocks of packets
 }
 
 // Open reads the header and the index of a trace of size bytes. It fails with ErrNotTrace, a *VersionError,
@@ -64,7 +66,7 @@ func Open(r io.ReaderAt, size int64) (*Reader, error) {
 	if err := t.json(int64(at), tagTail, &last); err != nil {
 		return nil, err
 	}
-	t.header.Outcome, t.frames = last.Outcome, last.Frames
+	t.header.Outcome, t.frames, t.packets = last.Outcome, last.Frames, last.Packets
 	t.header.Virtual = max(t.header.Virtual, t.header.End)
 	return t, t.check(int64(at))
 }

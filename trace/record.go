@@ -31,6 +31,8 @@ type Recorder struct {
 	id    sim.NodeID
 	lines int // of the last step
 
+	capture capture
+
 	batch   *batch        // that is being filled
 	spare   chan *batch   // empty ones
 	made    int           // batches, at most as many as spare can hold
@@ -57,6 +59,7 @@ func NewRecorder(w io.Writer, h Header) (*Recorder, error) {
 func (r *Recorder) Step(s *sim.Step) {
 	r.pass()
 	r.batch.step(s, r.payload(s))
+	r.capture.add(s)
 	r.lines = 0
 }
 
@@ -135,6 +138,7 @@ func (r *Recorder) Err() error {
 // Close ends the trace; see Writer.Close.
 func (r *Recorder) Close(o Outcome) error {
 	r.flush()
+	r.w.writePackets(&r.capture)
 	return r.w.Close(o)
 }
 

@@ -25,6 +25,8 @@ type Writer struct {
 	index  []frameInfo
 	buf    []byte
 	err    error
+
+	packets []int64 // the offsets of the blocks of packets
 }
 
 // encoder compresses the blocks of all writers: its tables are large, and it may be shared.
@@ -131,18 +133,22 @@ func (t *Writer) log(node sim.NodeID, text []byte) {
 func (t *Writer) Close(o Outcome) error {
 	t.flush()
 	o.Steps, o.End = t.steps, t.frame.at
-	text, err := json.Marshal(tail{o, t.index})
+	t.writeTail(tail{o, t.index, t.packets})
+	if t.err != nil {
+		return t.err
+	}
+	t.err = errClosed
+	return nil
+}
+
+func (t *Writer) writeTail(last tail) {
+	text, err := json.Marshal(last)
 	if err != nil && t.err == nil {
 		t.err = err
 	}
 	at := t.offset
 	t.block(tagTail, text, maxBlock)
 	t.write(append(binary.LittleEndian.AppendUint64(nil, uint64(at)), endMagic...))
-	if t.err != nil {
-		return t.err
-	}
-	t.err = errClosed
-	return nil
 }
 
 func (t *Writer) flush() {
@@ -206,7 +212,8 @@ func blockSum(block []byte) uint32 {
 // tail ends a trace.
 type tail struct {
 	Outcome
-	Frames []frameInfo `json:"frames"`
+	Frames  []frameInfo `json:"frames"`
+	Packets []int64     `json:"packets,omitempty"` // the offsets of their blocks
 }
 
 // frameInfo is a frame's entry in the index.

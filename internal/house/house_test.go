@@ -32,6 +32,7 @@ var rules = []rule{
 	{pkg: "internal/layout"},   // how Go lays out values
 	{pkg: "internal/protobuf"}, // what protobuf messages say
 	{pkg: "internal/collect", linted: true},
+	{pkg: "internal/packet", linted: true},
 	{pkg: "clock", linted: true},
 	{pkg: "sim", ours: "clock internal/layout internal/protobuf", linted: true},
 	{pkg: "wal", ours: "sim clock", linted: true},
@@ -46,9 +47,11 @@ var rules = []rule{
 	{pkg: "internal/topic", ours: "sim internal/collect", linted: true},
 	{pkg: "checkers", ours: "sim clock internal/collect internal/topic", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
 	{pkg: "internal/consistency", ours: "checkers sim internal/collect", linted: true},
-	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf", others: "github.com/klauspost/compress"},
-	{pkg: "export", ours: "trace checkers sim clock internal/collect"}, // never a scenario
-	{pkg: "report", ours: "trace nemesis sim clock internal/collect"},
+	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf internal/packet", others: "github.com/klauspost/compress"},
+	{pkg: "internal/wire", ours: "internal/packet trace sim clock", others: "golang.org/x/net"},
+	{pkg: "internal/wire/wiretest", ours: "guest/tcp guest/udp netsim trace sim clock", others: suites},
+	{pkg: "export", ours: "trace checkers sim clock internal/collect internal/packet internal/wire"}, // never a scenario
+	{pkg: "report", ours: "trace nemesis sim clock internal/collect internal/wire"},
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "harness checkers nemesis internal/schedule"},
@@ -72,8 +75,8 @@ var rules = []rule{
 	{pkg: "guest/internal/vfs", ours: "guest/internal/linux internal/volume sim", linted: true},
 	{pkg: "guest/files", ours: "guest/internal/linux guest/internal/vfs guest/wasi internal/volume sim clock", linted: true},
 	{pkg: "guest/internal/inet", ours: "guest/wasi sim", linted: true},
-	{pkg: "guest/internal/tcp", ours: "guest/internal/inet guest/wasi sim", linted: true},
-	{pkg: "guest/internal/udp", ours: "guest/internal/inet guest/wasi sim", linted: true},
+	{pkg: "guest/internal/tcp", ours: "guest/internal/inet guest/wasi sim internal/packet", linted: true},
+	{pkg: "guest/internal/udp", ours: "guest/internal/inet guest/wasi sim internal/packet", linted: true},
 	{pkg: "guest/tcp", ours: "guest/internal/inet guest/internal/tcp guest/wasi sim", linted: true},
 	{pkg: "guest/udp", ours: "guest/internal/inet guest/internal/udp guest/wasi sim", linted: true},
 	{pkg: "guest/internal/linux", linted: true},
@@ -96,7 +99,7 @@ var rules = []rule{
 	// Front ends: only mains and tests import them.
 	{pkg: "simtest", ours: "internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
-	{pkg: "cli", ours: "internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect",
+	{pkg: "cli", ours: "internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},

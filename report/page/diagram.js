@@ -115,6 +115,9 @@ class Diagram {
 
 	lit(i) { return !this.fading || this.view.cone.has(i); }
 
+	// folded tells whether a step is a packet that the arrow of a message stands for, or that carries none.
+	folded(i) { return this.traffic?.isPacket[i] === 1 && i !== this.view.selected && !this.unfolded.has(i); }
+
 	draw() {
 		if (!this.w) return;
 		const start = performance.now(), {c, view, run} = this;
@@ -123,6 +126,8 @@ class Diagram {
 		this.from = view.index(view.from);
 		this.to = view.index(view.to);
 		this.dense = this.to - this.from > most;
+		this.traffic = view.segments ? undefined : run.traffic; // whose messages stand for its packets
+		this.unfolded = new Set(this.traffic?.at(view.selected).flatMap(m => m.packets)); // packets that show all the same
 		c.setTransform(this.ratio, 0, 0, this.ratio, 0, 0);
 		c.fillStyle = this.p.paper;
 		c.fillRect(0, 0, this.w, this.h);
@@ -409,13 +414,13 @@ class Diagram {
 	// inkOf is the colour of what is said of a step. What fades can be read, too.
 	inkOf(i) { return this.lit(i) ? this.p.ink : this.p.quiet; }
 
-	// departure is where the packet of a step left its sender, which may have been busy since the step that had it sent.
-	departure(i, from, because) {
-		const {at, sent} = this.run.columns;
-		if (because < 0 || this.view.axis === "time") return this.xOf(sent[i]);
-		if (sent[i] <= at[because]) return this.x(because);
+	// departure is where what was sent at a time left its sender, which may have been busy since the step that had it sent.
+	departure(sent, from, because) {
+		const {at} = this.run.columns;
+		if (because < 0 || this.view.axis === "time") return this.xOf(sent);
+		if (sent <= at[because]) return this.x(because);
 		const {steps} = this.run.places[from]; // on an axis of steps, at the last of its steps before
-		return this.x(steps.list[Math.max(0, steps.from(this.run.at(sent[i] + 1)) - 1)]);
+		return this.x(steps.list[Math.max(0, steps.from(this.run.at(sent + 1)) - 1)]);
 	}
 
 	// drawMessages draws the arrows, from where messages left to where they arrived or were lost.
@@ -432,24 +437,33 @@ class Diagram {
 			}
 			(groups[name] ??= []).push(x1, y1, x2, y2);
 		};
-		const arrow = i => {
-			const k = kind[i];
-			if ((k !== K.deliver && k !== K.drop) || run.place[i] < 0) return;
+		const arrow = (i, style, because, sent, lit) => {
 			const from = run.byID.get(run.columns.peer[i]);
-			if (from === undefined) return;
-			const because = run.cause(i), x2 = this.x(i), y2 = this.y(run.place[i]), y1 = this.y(from);
-			const x1 = this.departure(i, from, because);
+			if (from === undefined || run.place[i] < 0) return;
+			const x1 = this.departure(sent, from, because), x2 = this.x(i), y2 = this.y(run.place[i]), y1 = this.y(from);
 			if (Math.max(y1, y2) < this.top - 10 || Math.min(y1, y2) > this.h + 10) return;
-			const style = k === K.drop ? "drop" : run.again[i] ? "again" : "sent";
-			if (k === K.drop) { // it ends before it arrives
+			if (style === "drop") { // it ends before it arrives
 				const toward = Math.max(0.55, 1 - this.lane * 0.32 / Math.max(1, Math.abs(y2 - y1)));
-				put((this.lit(i) ? "" : "dim ") + style, i, x1, y1, x1 + (x2 - x1) * toward, y1 + (y2 - y1) * toward);
+				put((lit ? "" : "dim ") + style, i, x1, y1, x1 + (x2 - x1) * toward, y1 + (y2 - y1) * toward);
 			} else {
-				put((this.lit(i) ? "" : "dim ") + style, i, x1, y1, x2, y2);
+				put((lit ? "" : "dim ") + style, i, x1, y1, x2, y2);
 			}
 		};
-		for (let i = this.from; i < this.to; i++) arrow(i);
-		run.under(this.to - 1, i => { if (i >= this.to) arrow(i); });
+		const packet = i => {
+			const k = kind[i];
+			if ((k !== K.deliver && k !== K.drop) || this.folded(i)) return;
+			arrow(i, k === K.drop ? "drop" : run.again[i] ? "again" : "sent", run.cause(i), run.columns.sent[i], this.lit(i) || this.unfolded.has(i));
+		};
+		this.missing = []; // the arrows of messages that never arrived
+		for (const m of this.traffic?.messages ?? []) {
+			if (m.step < this.from || m.sentStep >= this.to || m.step >= run.indexed) continue;
+			// A lost message is in no causal past, so it fades with the step that sent it.
+			const drawn = this.flights.length, lit = this.lit(m.step) || m.lost && m.sentStep >= 0 && this.lit(m.sentStep);
+			arrow(m.step, m.lost ? "drop" : "sent", m.sentStep, m.sent, lit);
+			if (m.lost && this.flights.length > drawn) this.missing.push(this.flights[drawn]);
+		}
+		for (let i = this.from; i < this.to; i++) packet(i);
+		run.under(this.to - 1, i => { if (i >= this.to) packet(i); });
 		const number = this.flights.length, crowded = Math.min(1, Math.max(0.25, 26 / Math.sqrt(number + 1)));
 		for (const name of Object.keys(groups).sort()) {
 			const lines = groups[name], dim = name.startsWith("dim"), style = name.slice(name.lastIndexOf(" ") + 1);
@@ -490,6 +504,7 @@ class Diagram {
 		for (let i = this.from; i < this.to; i++) {
 			const q = run.place[i], k = kind[i];
 			if (q < 0 || k === K.boot || k === K.crash || k === K.pause || k === K.resume || k === K.drop) continue;
+			if (this.folded(i) && !this.traffic.ending.has(i) && !this.view.told.has(i)) continue;
 			const lane = run.lane[q];
 			if (lane < this.firstLane || lane >= this.lastLane) continue;
 			const x = this.x(i);
@@ -542,13 +557,22 @@ class Diagram {
 	drawLabels() {
 		const {c, run, view} = this, {kind} = run.columns;
 		this.canvas.dataset.labels = 0;
-		if (this.to - this.from > 400 || this.lane < 34) return;
+		if ((this.traffic ? this.spots.n : this.to - this.from) > 400 || this.lane < 34) return;
 		const {p, taken} = this, high = 0.7 * p.size;
 		c.font = p.font(0.64);
 		c.textBaseline = "alphabetic";
 		const free = (x, y, to) => !taken.some(t => Math.abs(t.y - y) < high && x < t.to + 6 && to > t.x);
 		let labels = 0;
-		const order = [];
+		const order = [], place = (text, x, y, colour) => {
+			const width = c.measureText(text).width;
+			if (!free(x, y, x + width)) return;
+			taken.push({x, y, to: x + width});
+			this.write(text, x, y, colour);
+			labels++;
+		};
+		for (const {i, x2, y2} of this.missing) {
+			if (x2 >= this.left && x2 <= this.right && y2 >= this.top) place(shown(this.traffic.label(i), 60), x2 + 7, y2 + high / 3, p.ink);
+		}
 		for (let s = 0; s < this.spots.n; s++) {
 			const i = this.spots.i[s], k = kind[i];
 			const told = view.told.has(i), rank = i === view.selected ? 0 : told ? 1 : k === K.fact ? 2 : k === K.deliver ? 3 : 4;
@@ -563,11 +587,8 @@ class Diagram {
 			const texts = view.texts(i);
 			this.lacks ||= !texts;
 			if (!texts) continue;
-			const text = shown(texts.text || kinds[k], 44), width = c.measureText(text).width;
-			if (!free(x, y, x + width)) continue;
-			taken.push({x, y, to: x + width});
-			this.write(text, x, y, this.inkOf(i));
-			labels++;
+			if (this.missing.some(f => f.i === i)) continue; // its arrow has the label
+			place(shown(this.traffic?.label(i) || texts.text || kinds[k], 44), x, y, this.inkOf(i));
 		}
 		this.canvas.dataset.labels = labels;
 	}
@@ -779,7 +800,8 @@ class Diagram {
 	}
 
 	flight(i) {
-		const {kind, at, sent} = this.run.columns;
+		const {kind, at, sent} = this.run.columns, m = this.traffic?.ending.get(i)?.[0];
+		if (m) return `, first sent ${span(at[i] - m.sent)} before`;
 		return kind[i] === K.deliver || kind[i] === K.drop ? `, ${span(at[i] - sent[i])} in flight` : "";
 	}
 

@@ -1,6 +1,7 @@
 // What keys do.
 
 import {move, toCause, toEffect, across} from "./step.js";
+import {toggleSegments} from "./traffic.js";
 import {el} from "./text.js";
 
 // bindKeys makes the keys work, and the page that lists them. What they are about is the active run: {run, view, search, panel}.
@@ -19,6 +20,7 @@ export function bindKeys(active) {
 		["v", "to the violation, its witness or the last step", {v: () => view.select(run.culprit())}],
 		["Home End", "to the first step, the last step", {Home: () => view.select(0), End: () => view.select(run.indexed - 1)}],
 		["f", "toggle fading of steps outside the causal past", {f: () => view.fade()}],
+		...(run.traffic ? [["p", "messages, or the packets that carry them", {p: () => toggleSegments(view)}]] : []),
 		["a", "the axis: time, or steps", {a: () => view.setAxis(view.axis === "time" ? "steps" : "time")}],
 		["/", "search; Enter and Shift Enter go to the next and previous hit", {"/": () => search.focus()}],
 		[`1 … ${panel.count}`, "the tabs below", Object.fromEntries([...Array(panel.count).keys()].map(n => [n + 1, () => panel.show(n)]))],

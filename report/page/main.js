@@ -2,6 +2,7 @@ import {Trace} from "./trace.js";
 import {source, story} from "./source.js";
 import {Asked} from "./asked.js";
 import {Run} from "./run.js";
+import {loadTraffic} from "./traffic.js";
 import {violated} from "./steptext.js";
 import {View} from "./view.js";
 import {pacer} from "./tasks.js";
@@ -62,7 +63,7 @@ async function start() {
 async function open(about, n, pair) {
 	const suffix = n === 0 ? "" : "2", part = id => $(id + suffix);
 	const asked = new Asked(location.search), trace = await Trace.open(await source(about), asked.from, asked.to);
-	const run = new Run(trace), view = new View(trace, run, about);
+	const run = new Run(trace, await loadTraffic(about, trace)), view = new View(trace, run, about);
 	view.part = asked.ends(trace);
 	if (violated(trace.header)) view.story = about.served ? story() : Promise.resolve(about.story ?? []);
 	note(asked.trouble(trace.file));

@@ -13,8 +13,9 @@ const heard = new Set([K.fact, K.invoke, K.return]);
 
 // Run is that. Steps are told by index: that of step n is n - first.
 export class Run {
-	constructor(trace) {
+	constructor(trace, traffic) {
 		this.trace = trace;
+		this.traffic = traffic;     // the messages of real programs; undefined for models
 		this.columns = trace.columns;
 		this.first = trace.first;
 		this.length = trace.columns.length;

@@ -4,6 +4,7 @@ import {K} from "./run.js";
 import {kinds} from "./trace.js";
 import {said as saying} from "./query.js";
 import {places} from "./unfold.js";
+import {messageCards} from "./traffic.js";
 import {el, exact, span, grouped, count, shown, time} from "./text.js";
 
 export function mount(root, trace, view) {
@@ -48,6 +49,7 @@ export function mount(root, trace, view) {
 			el("p", {class: "text"}, ...texts ? saying(texts.text, 20000) : ["…"], texts?.text === "" && k === K.boot ? `incarnation ${columns.life[i]}` : ""),
 			said ? el("p", {class: "said"}, name(columns.node[i]), " ", ...saying(said, 400), ".") : "",
 			...(texts ? places(texts.text, view.query.value ? [view.query.value] : named(trace)).map(p => el("p", {class: "said"}, p)) : []),
+			...messageCards(view, i),
 			facts,
 			changes.children.length > 0 ? el("h3", {}, by === i ? "changed its state" : "its handler changed") : "", changes,
 			...(texts?.logs?.length ? [el("h3", {}, "logged"), el("ul", {class: "logs"}, ...texts.logs.slice(0, 40).map(l => el("li", {}, el("b", {}, name(l.node)), " ", ...saying(l.text, 1000))))] : []));

@@ -3,6 +3,7 @@
 import {kinds} from "./trace.js";
 import {palette, roleColour, outcomeColour, mark, markColour, hollow} from "./palette.js";
 import {hatching, faultBar, violationLine, violationStar, toldRing, frontierMarks} from "./shapes.js";
+import {segmentsButton} from "./traffic.js";
 import {el, grouped, span, time, shown} from "./text.js";
 
 export function mount(root, trace, view) {
@@ -17,7 +18,7 @@ export function mount(root, trace, view) {
 			button("+", "zoom in (+)", () => view.zoom(1.8)),
 			button("whole run", "the whole run (0)", () => view.whole()),
 			button("to the step", "zoom to the selected step (s)", () => { if (view.selected >= 0) view.around(view.selected); })),
-		el("span", {class: "group", role: "group", "aria-label": "legend"}, axis, fade),
+		el("span", {class: "group", role: "group", "aria-label": "legend"}, axis, fade, segmentsButton(view)),
 		told, elsewhere(trace), legend(trace, view));
 	const tell = () => {
 		const from = view.index(view.from), to = view.index(view.to);

@@ -95,7 +95,9 @@ export class Trace {
 
 	// read is steps for those who read all of a trace. It awaits pause, if given, now and then.
 	async read(i, pause) {
-		return new Frame(this.frames[i], await this.block(this.frames[i].offset)).texts(pause);
+		const steps = await new Frame(this.frames[i], await this.block(this.frames[i].offset)).texts(pause);
+		this.annotate?.(this.frames[i].first, steps); // see traffic.js
+		return steps;
 	}
 
 	// changes calls f(n, {path, from, to}) for each change in frame i.

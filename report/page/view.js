@@ -30,6 +30,7 @@ export class View {
 		this.selected = -1;         // an index
 		this.cone = null;           // the causal past of what is selected
 		this.fading = true;         // of all that is not in it
+		this.segments = false;      // the diagram shows the packets of real programs, not their messages
 		this.fault = -1;            // in run.faults
 		this.query = new Query();   // what is searched for
 		this.hits = [];             // indexes, in order

@@ -1,0 +1,165 @@
+package report
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"io"
+	"net/http"
+	"sync"
+
+	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/wire"
+	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/trace"
+)
+
+// pageTraffic is what page/traffic.js reads.
+type pageTraffic struct {
+	Packets     []uint64         `json:"packets"` // their steps, each as the difference from the one before
+	Connections []pageConnection `json:"connections"`
+	Messages    []pageMessage    `json:"messages"`
+}
+
+type pageConnection struct {
+	Client string     `json:"client"`
+	Server string     `json:"server"`
+	State  wire.State `json:"state"`
+}
+
+type pageMessage struct {
+	Text       string        `json:"text"`
+	Kind       wire.Kind     `json:"kind"`
+	Protocol   wire.Protocol `json:"protocol"`
+	Bytes      int           `json:"bytes"`
+	Connection int           `json:"connection,omitempty"` // from 1
+	Request    int           `json:"request,omitempty"`    // likewise
+	SentAt     clock.Time    `json:"sent"`
+	SentStep   uint64        `json:"sentStep"`
+	Step       uint64        `json:"step"`
+	Lost       bool          `json:"lost,omitempty"`
+	Packets    []uint64      `json:"packets,omitempty"` // left out if Step is the only one
+}
+
+// encodeTraffic returns the messages of a run as compressed JSON, or nil if it has no packets.
+func encodeTraffic(t *trace.Reader) ([]byte, error) {
+	traffic, err := wire.Read(t)
+	if err != nil || len(traffic.Packets) == 0 {
+		return nil, err
+	}
+	page := pageTraffic{Connections: []pageConnection{}, Messages: []pageMessage{}}
+	previous := uint64(0)
+	for _, p := range traffic.Packets {
+		page.Packets, previous = append(page.Packets, p.Step-previous), p.Step
+	}
+	for _, c := range traffic.Connections {
+		page.Connections = append(page.Connections, pageConnection{c.ClientAddr.String(), c.ServerAddr.String(), c.State})
+	}
+	for _, m := range traffic.Messages {
+		out := pageMessage{
+			Text: m.Text, Kind: m.Kind, Protocol: m.Protocol, Bytes: m.Bytes, SentAt: m.SentAt, SentStep: m.SentStep, Step: m.Step, Lost: !m.Arrived,
+		}
+		if m.Connection != nil {
+			out.Connection = m.Connection.ID
+		}
+		if m.Request != nil {
+			out.Request = m.Request.ID
+		}
+		if len(m.Packets) > 1 {
+			out.Packets = m.Packets
+		}
+		page.Messages = append(page.Messages, out)
+	}
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	if err := json.NewEncoder(w).Encode(page); err != nil {
+		return nil, err
+	}
+	err = w.Close()
+	return b.Bytes(), err
+}
+
+// splitTraffic divides a trace into the two parts that a page holds: the steps, and the messages in place of the packets. A
+// file that does not open is left for the page to report.
+func splitTraffic(file []byte) (steps, traffic []byte, err error) {
+	t, err := trace.Open(bytes.NewReader(file), int64(len(file)))
+	if err != nil {
+		return file, nil, nil
+	}
+	if traffic, err = encodeTraffic(t); err != nil {
+		return nil, nil, err
+	}
+	steps, err = trace.StripPackets(file)
+	return steps, traffic, err
+}
+
+// serveTraffic answers with the result of encodeTraffic.
+func serveTraffic(file io.ReaderAt, size int64) http.HandlerFunc {
+	traffic := sync.OnceValues(func() ([]byte, error) {
+		t, err := trace.Open(file, size)
+		if err != nil {
+			return nil, err
+		}
+		return encodeTraffic(t)
+	})
+	return func(w http.ResponseWriter, _ *http.Request) {
+		data, err := traffic()
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+		w.Header().Set("Content-Type", "application/gzip")
+		_, _ = w.Write(data) // the browser may have gone
+	}
+}
+
+// translatePacket replaces the text of a packet's step by the message that ends there, so that a story speaks of requests. It reports
+// whether the step is a packet at which no message ends, such as an acknowledgement or a probe.
+func (s *story) translatePacket(step *trace.Step) (transportOnly bool) {
+	if step.Kind != sim.KindDeliver && step.Kind != sim.KindDrop || !s.traffic.IsPacket(step.N) {
+		return false
+	}
+	var chosen *wire.Message
+	for _, m := range s.traffic.EndingAt(step.N) {
+		// A close often shares its packet with the last message, and says less.
+		if m.Arrived == (step.Kind == sim.KindDeliver) && (chosen == nil || m.Kind != wire.Close) {
+			chosen = m
+		}
+	}
+	if chosen == nil {
+		step.Text = ""
+		return true
+	}
+	step.Text = chosen.Phrase()
+	return false
+}
+
+// noteRequests records the last request or connection attempt of a client among the messages that end at a step.
+func (s *story) noteRequests(step *trace.Step) {
+	for _, m := range s.traffic.EndingAt(step.N) {
+		if m.Kind == wire.Close || m.Kind == wire.Reset {
+			continue
+		}
+		last := *step
+		if last.Text = m.Phrase(); !m.Arrived {
+			last.Kind = sim.KindDrop
+		}
+		s.asked[step.Peer] = last
+	}
+}
+
+// describeRequest names a client's last request: by its text too, if that is a real program's.
+func (s *story) describeRequest(step *trace.Step) string {
+	if s.traffic.IsPacket(step.N) {
+		return "its last request, " + brief(step.Text, mostText) + ","
+	}
+	return "its last request"
+}
+
+// lostUnit is what a count of drop steps counts: TCP retransmits, so a lost packet is not a lost message.
+func (s *story) lostUnit() string {
+	if len(s.traffic.Packets) > 0 {
+		return "packets"
+	}
+	return "messages"
+}
