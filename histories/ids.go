@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -29,23 +30,7 @@ func (c *ids) parseOutput(e *entry, _ *sim.Op) (any, error) {
 	return e.value.whole(), nil
 }
 
-func (c *ids) checkHistory(ops []*sim.Op) checkers.Result {
-	r := checkers.Result{Property: `always "no id is generated twice"`, Detail: "no id was generated"}
-	by := make(map[string]*sim.Op)
-	for _, op := range ops {
-		if op.Outcome != sim.OK {
-			continue
-		}
-		id := op.Output.(string)
-		if other := by[id]; other != nil {
-			r.Verdict, r.Anomaly, r.Ops = checkers.Invalid, "duplicate id", []*sim.Op{other, op}
-			r.Detail = fmt.Sprintf("%v received %s (steps %d–%d), which %v also received (steps %d–%d)", op.Client, id, op.Call, op.Return, other.Client, other.Call, other.Return)
-			return r
-		}
-		by[id], r.Verdict, r.Detail = op, checkers.Valid, ""
-	}
-	return r
-}
+func (c *ids) checkHistory(ops []*sim.Op) checkers.Result { return consistency.UniqueIDs(ops) }
 
 func (c *ids) findGap(ops []*sim.Op) gap {
 	if countOK[generate](ops) == 1 {
@@ -77,20 +62,10 @@ func (c *echoes) parseOutput(e *entry, _ *sim.Op) (any, error) {
 }
 
 func (c *echoes) checkHistory(ops []*sim.Op) checkers.Result {
-	r := checkers.Result{Property: `always "an echo is what was sent"`, Detail: "no echo was received"}
-	for _, op := range ops {
-		if op.Outcome != sim.OK {
-			continue
-		}
-		if sent := string(op.Input.(echo)); op.Output != any(sent) {
-			r.Verdict, r.Anomaly, r.Ops = checkers.Invalid, "wrong echo", []*sim.Op{op}
-			r.Detail = fmt.Sprintf("%v sent %s, but received %s (steps %d–%d)", op.Client, sent, op.Output, op.Call, op.Return)
-			if op.Output == any(strconv.Quote(sent)) {
-				r.Detail += "; a string was read where " + sent + " was written without quotes"
-			}
-			return r
-		}
-		r.Verdict, r.Detail = checkers.Valid, ""
+	sent := func(op *sim.Op) string { return string(op.Input.(echo)) }
+	r := consistency.Echoes(ops, sent)
+	if r.Verdict == checkers.Invalid && r.Ops[0].Output == any(strconv.Quote(sent(r.Ops[0]))) {
+		r.Detail += "; a string was read where " + sent(r.Ops[0]) + " was written without quotes"
 	}
 	return r
 }

@@ -27,6 +27,15 @@ type Op struct {
 	To     string `json:"to"`     // the account that a transfer credits; Key is the one that it debits
 	Amount int64  `json:"amount"` // of a transfer, or of an addition to a counter
 	Steps  []Step `json:"steps"`  // of a transaction
+
+	Offset   int64         `json:"offset"`   // at which a read, poll or watch of a log begins, or that a commit stores
+	Duration time.Duration `json:"duration"` // for which a watch stays open; its context lasts that much longer
+}
+
+// Record is an entry of a log.
+type Record struct {
+	Offset int64  `json:"offset"`
+	Value  string `json:"value"`
 }
 
 // Step is one read or write of a transaction.
@@ -42,12 +51,16 @@ type Result struct {
 	Value string `json:"value,omitempty"`
 	// Values are the elements of a list or set. For a transaction, they are what each of its reads found, in order.
 	Values []string `json:"values,omitempty"`
-	// OK reports that a cas swapped, or that a lock was acquired.
+	// OK reports that a cas swapped, that a lock was acquired, or that a log has a committed offset.
 	OK bool `json:"ok,omitempty"`
-	// Number is the value of a counter, or the fencing token of a lock.
+	// Number is the value of a counter, the fencing token of a lock, or an appended or committed offset.
 	Number int64 `json:"number,omitempty"`
 	// Balances are the accounts of a bank. A missing account has 0.
 	Balances map[string]int64 `json:"balances,omitempty"`
+	// Records are what a read, poll or watch of a log delivered, in the order in which they arrived.
+	Records []Record `json:"records,omitempty"`
+	// Oldest is the first offset that the log still has, if compaction has discarded records from the requested one on.
+	Oldest int64 `json:"oldest,omitempty"`
 }
 
 // ErrRefused marks an operation that certainly had no effect, and never will. Such an operation is retried at another node. Any other
@@ -102,7 +115,7 @@ func serve(in io.Reader, out io.Writer, perform func(context.Context, Op) (Resul
 		running.Add(1)
 		go func() {
 			defer running.Done()
-			ctx, cancel := context.WithTimeout(context.Background(), r.Timeout)
+			ctx, cancel := context.WithTimeout(context.Background(), r.Timeout+r.Duration)
 			defer cancel()
 			result, err := perform(ctx, r.Op)
 			writing.Lock()

@@ -28,6 +28,8 @@ func (w *World) checkHTTPClients(selection workload.Selection) error {
 	switch {
 	case len(c.Args)+len(c.Env) > 0:
 		return w.errorAt("clients.program", "missing; for example: program: ./client")
+	case selection[0].Workload == workload.Log:
+		return w.errorAt("clients.model", "the model log needs a client program; for example: program: ./client")
 	case len(selection) > 1:
 		return w.errorAt("clients.model", "HTTP clients run one model; several need a client program")
 	case w.lines["clients.operations[0]"] != 0:

@@ -156,7 +156,7 @@ func (m *clientMachine) attempt(p *sim.Proc, node sim.NodeID, r *workload.Reques
 	m.senders = append(m.senders, p.ID())
 	p.Send(m.id, &attemptRequest{Request: *r, ID: id, Node: m.world.Nodes[node-1].Name, Timeout: timeout})
 	// The program's own deadline comes first, so that its error is seen.
-	for deadline := p.Elapsed() + timeout + time.Second; p.Elapsed() < deadline; {
+	for deadline := p.Elapsed() + timeout + r.Duration + time.Second; p.Elapsed() < deadline; {
 		mail, _ := p.Recv(deadline - p.Elapsed())
 		response, ok := mail.Msg.(*attemptResponse)
 		if !ok || response.ID != id { // the response to an attempt that has timed out
@@ -173,7 +173,7 @@ func (m *clientMachine) attempt(p *sim.Proc, node sim.NodeID, r *workload.Reques
 		}
 		return workload.Reply{Outcome: sim.Info, Text: cmp.Or(response.Error, response.Outcome)}
 	}
-	return workload.Reply{Outcome: sim.Info, Text: fmt.Sprintf("the client program has not returned after %v", timeout+time.Second)}
+	return workload.Reply{Outcome: sim.Info, Text: fmt.Sprintf("the client program has not returned after %v", timeout+r.Duration+time.Second)}
 }
 
 // programTransport is one logical client of the program.

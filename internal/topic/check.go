@@ -16,6 +16,7 @@ type Options struct {
 	Isolated    bool // the sends of transactions do not interleave
 	Realtime    bool // with Isolated: offsets follow real time
 	ReadToEnd   bool // consumers reached the end of every log
+	Partial     bool // consumers may have left out any part of a log
 	AtLeastOnce bool // a record may be at several offsets
 }
 
@@ -45,7 +46,9 @@ func Check(history []*sim.Op, o Options) Report {
 		c.followClient(op)
 	}
 	for _, l := range c.logs {
-		c.checkLostRecords(l)
+		if !o.Partial {
+			c.checkLostRecords(l)
+		}
 	}
 	if !o.Uncommitted {
 		c.checkCycles()
@@ -60,9 +63,10 @@ type checker struct {
 	logs       []*log // in order of first mention
 	named      map[string]*log
 	consumers  map[sim.NodeID]*consumer
-	cursors    []cursor // of the current operation
-	subscribed bool     // some client subscribes
-	open       uint64   // a record sent from this step on is in no poll with an unknown result
+	commits    map[string][]commit // by log, without those that failed
+	cursors    []cursor            // of the current operation
+	subscribed bool                // some client subscribes
+	open       uint64              // a record sent from this step on is in no poll with an unknown result
 
 	found    map[string]*finding
 	checked  bool
@@ -90,6 +94,7 @@ type log struct {
 	entries  []entry    // every offset at which a record was observed
 	top      int64      // the highest polled offset
 	thorough int64      // the same, of consumers that began at the beginning
+	oldest   int64      // the highest reported compaction
 	final    *operation // the first final poll, if any
 	reread   bool       // a final poll began at the beginning
 }
@@ -163,6 +168,9 @@ func (c *checker) addOperation(source *sim.Op) {
 		}
 	}
 	if op.done, _ = op.Output.(*Done); op.done != nil {
+		for _, p := range op.done.Compacted {
+			c.log(p.Log).oldest = max(c.log(p.Log).oldest, p.Offset)
+		}
 		op.polled = make([]*record, len(op.done.Polled))
 		for i, p := range op.done.Polled {
 			op.polled[i] = c.log(p.Log).record(p.Value)
@@ -263,7 +271,7 @@ func (c *checker) placeRecords(l *log) {
 // may have returned it. One above all polled offsets is missing only if consumers reached the end.
 func (c *checker) checkLostRecords(l *log) {
 	for _, r := range l.records {
-		if !r.kept || r.reader != nil {
+		if !r.kept || r.reader != nil || l.oldest > max(r.offset, 0) {
 			continue
 		}
 		text := func(why string) func() string {
@@ -284,16 +292,18 @@ func (c *checker) checkLostRecords(l *log) {
 	}
 }
 
+type commit struct {
+	*operation
+	offset  int64
+	highest int64 // of all up to this one
+}
+
 // checkListedOffsets checks that no listed offset is beyond what was committed, or a consumer that resumed there would skip
 // records. The offset may be that of the last record or of the next one, and a stale one does no harm.
 func (c *checker) checkListedOffsets() {
-	type commit struct {
-		call    uint64
-		highest int64 // of all up to this one
-	}
 	commits := make(map[string][]commit)
 	highestBefore := func(log string, step uint64) int64 {
-		i, _ := slices.BinarySearchFunc(commits[log], step, func(c commit, step uint64) int { return cmp.Compare(c.call, step) })
+		i, _ := slices.BinarySearchFunc(commits[log], step, func(c commit, step uint64) int { return cmp.Compare(c.Call, step) })
 		if i == 0 {
 			return NoOffset
 		}
@@ -302,11 +312,13 @@ func (c *checker) checkListedOffsets() {
 	for _, op := range c.ops {
 		if in, ok := op.Input.(*Commit); ok && !in.List && op.Outcome != sim.Fail {
 			for _, o := range in.Offsets {
-				commits[o.Log] = append(commits[o.Log], commit{op.Call, max(o.Offset, highestBefore(o.Log, math.MaxUint64))})
+				commits[o.Log] = append(commits[o.Log], commit{op, o.Offset, max(o.Offset, highestBefore(o.Log, math.MaxUint64))})
 			}
 		}
 	}
+	c.commits = commits
 	for _, op := range c.ops {
+		c.checkFreshOffsets(op)
 		if listed, ok := op.Output.(*Commit); ok {
 			for _, o := range listed.Offsets {
 				c.checked = true
@@ -345,7 +357,8 @@ func (c *checker) report(anomaly string, why func() string, ops ...*operation) {
 var reportOrder = []string{
 	UnexpectedRecord, InconsistentOffsets, Duplicate, AbortedRead, PrecommittedRead,
 	WriteCycle, WriteCycle + "-process", WriteCycle + "-realtime", FlowCycle, FlowCycle + "-process", FlowCycle + "-realtime",
-	LostWrite, UnseenRecord, InternalPollBack, InternalPollSkip, PollBack, PollSkip, InternalSendBack, SendBack, UncommittedOffset,
+	LostWrite, UnseenRecord, StaleRead, InternalPollBack, InternalPollSkip, PollBack, PollSkip, InternalSendBack, SendBack,
+	UncommittedOffset, LostCommit,
 }
 
 func (c *checker) buildReport() Report {

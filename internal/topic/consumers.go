@@ -40,6 +40,7 @@ func (c *checker) followClient(op *operation) {
 	} else if op.done != nil {
 		c.checkPollOrder(p, op)
 		c.checkRepeats(op)
+		c.checkFreshPoll(op)
 		c.noteFinalPoll(p, op)
 		c.checkSendOrder(p, op)
 	}
@@ -128,7 +129,7 @@ func (c *checker) checkSuccessor(op *operation, from cursor, offset int64, r *re
 	}
 	if offset <= from.last {
 		c.report(back, text, from.by, op)
-	} else if s, ok := r.log.FirstVisible(uint64(from.last+1), uint64(offset)); ok {
+	} else if s, ok := r.log.FirstVisible(uint64(max(from.last+1, op.done.oldest(r.log))), uint64(offset)); ok {
 		c.report(skip, func() string {
 			return text() + ", and so skips " + formatEntry(int64(s.Offset()), s.Record().value)
 		}, from.by, s.Record().by, op)

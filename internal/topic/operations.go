@@ -16,6 +16,7 @@ type Txn struct {
 	Steps []Step
 	From  []Position // where its polls begin; other logs continue at the consumer's position
 	Final bool       // the final polls of a log together reach its end
+	Fresh bool       // it returns nothing of a log in From only at the end of that log
 }
 
 // Step sends a value to a log, or polls. Values are unique within a log.
@@ -35,8 +36,19 @@ type Done struct {
 	Txn        *Txn
 	Offsets    []int64 // by step: where a send put its value
 	Polled     []Polled
-	Rebalanced []string // logs that the consumer gained or lost meanwhile
-	Missed     bool     // the result of some poll is unknown
+	Rebalanced []string   // logs that the consumer gained or lost meanwhile
+	Missed     bool       // the result of some poll is unknown
+	Compacted  []Position // the system reported that it has discarded the records below these
+}
+
+// oldest returns the offset below which the operation may skip the records of a log.
+func (d *Done) oldest(l *log) (offset int64) {
+	for _, p := range d.Compacted {
+		if p.Log == string(l.logName) {
+			offset = max(offset, p.Offset)
+		}
+	}
+	return offset
 }
 
 // Polled is a record that a poll returned.
@@ -56,6 +68,7 @@ type Assign struct {
 // Commit is the input of an operation that commits offsets. With List it is the input and the output of one that reads them back.
 type Commit struct {
 	List    bool
+	Fresh   bool // a listing must reflect the commits that completed before it
 	Offsets []Position
 }
 

@@ -13,7 +13,7 @@ import (
 	"slices"
 )
 
-// The anomalies. docs/reference/histories.md defines each.
+// The anomalies. docs/reference/histories.md and workloads.md define them.
 const (
 	UnexpectedRecord    = "unexpected record"
 	InconsistentOffsets = "inconsistent offsets"
@@ -24,6 +24,7 @@ const (
 	FlowCycle           = "G1c"
 	LostWrite           = "lost write"
 	UnseenRecord        = "unseen record"
+	StaleRead           = "stale read"
 	InternalPollBack    = "internal nonmonotonic poll"
 	InternalPollSkip    = "internal poll skip"
 	PollBack            = "nonmonotonic poll"
@@ -31,6 +32,7 @@ const (
 	InternalSendBack    = "internal nonmonotonic send"
 	SendBack            = "nonmonotonic send"
 	UncommittedOffset   = "uncommitted offset"
+	LostCommit          = "lost commit"
 )
 
 // Partition maps offsets to records and back. Offsets may have gaps. The zero value is empty.

@@ -24,12 +24,14 @@ type Client struct {
 	node     sim.NodeID
 	session  int
 	values   int // that NewValue has returned
+	consumer consumer
 	credit   int // so many more final reads count as progress: a queue that never empties must not keep a run going
 
 	latest    Request
 	replies   map[sim.NodeID]string // the latest of each node
 	misrouted map[route]bool        // by the latest attempt
 	pinned    bool                  // it waits for the current node to stop misrouting
+	probing   bool
 	served    bool
 }
 
@@ -84,7 +86,12 @@ func (c *Client) Call(r Request) (Result, sim.Outcome) {
 	if !slices.Contains(cs.Servers(), c.node) { // it has left the cluster
 		c.MoveOn()
 	}
-	op, rec := c.proc.Op(o.Input(&r)), &record{workload: c.workload, round: c.round}
+	rec := &record{workload: c.workload, round: c.round, input: o.Input(&r)}
+	shown := rec.input
+	if cs.Show != nil {
+		shown = cs.Show(&r, c.round > 0)
+	}
+	op := c.proc.Op(shown)
 	id, _ := op.Number() // a client syncs nothing, so its operations begin at once
 	cs.records[id], c.latest = rec, r
 	for {
@@ -97,11 +104,12 @@ func (c *Client) Call(r Request) (Result, sim.Outcome) {
 				c.credit--
 				cs.progress++
 			}
-			return reply.Result, c.complete(op, o, &r, &reply.Result)
-		case reply.Outcome == sim.Info && !o.ReadOnly:
+			outcome := c.complete(op, rec, &r, &reply)
+			return reply.Result, outcome
+		case reply.Outcome == sim.Info && (!o.ReadOnly || cs.Sticky):
 			op.Info()
 			return Result{}, sim.Info
-		case c.proc.Elapsed() >= c.deadline:
+		case cs.Sticky || c.proc.Elapsed() >= c.deadline:
 			op.Fail()
 			return Result{}, sim.Fail
 		}
@@ -110,21 +118,24 @@ func (c *Client) Call(r Request) (Result, sim.Outcome) {
 }
 
 // complete records the result of an operation that succeeded.
-func (c *Client) complete(op sim.Operation, o *Operation, r *Request, result *Result) sim.Outcome {
-	if o.Output == nil {
-		op.OK(nil)
-		return sim.OK
+func (c *Client) complete(op sim.Operation, rec *record, r *Request, reply *Reply) sim.Outcome {
+	o := c.workload.Operation(r.Kind)
+	if o.Output != nil {
+		var err error
+		if rec.output, err = o.Output(r, &reply.Result); err != nil {
+			c.clients.Malformed(r, err)
+			op.Info()
+			return sim.Info
+		}
 	}
-	output, err := o.Output(r, result)
-	if err != nil {
-		c.clients.Malformed(r, err)
-		op.Info()
-		return sim.Info
-	}
-	if o == compareAndSet && result.OK {
+	if o == compareAndSet && reply.Result.OK {
 		c.clients.countSwap()
 	}
-	op.OK(output)
+	if c.clients.Show != nil {
+		op.OK(reply.Shown)
+	} else {
+		op.OK(rec.output)
+	}
 	return sim.OK
 }
 
@@ -134,7 +145,11 @@ func (c *Client) CallUntilOK(r Request) Result {
 		if result, outcome := c.Call(r); outcome == sim.OK {
 			return result
 		}
-		c.MoveOn()
+		if c.clients.Sticky {
+			c.Sleep(retryPause)
+		} else {
+			c.MoveOn()
+		}
 	}
 }
 

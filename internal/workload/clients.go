@@ -25,6 +25,15 @@ type Config struct {
 	Lease time.Duration
 	// Roaming sessions last across nodes, as with a client library that carries a token. Others end when the client moves on.
 	Roaming bool
+	// Sticky clients stay with one node until the faults are over, and make each attempt an operation of its own.
+	Sticky bool
+	// Settle is the time between the last write and the first final read.
+	Settle time.Duration
+	// BatchLogs is set if the transport can poll or commit several logs with one request: see Request.Positions.
+	BatchLogs bool
+	// Show, unless nil, gives a request's input in the run's history, in the terms of its protocol. Reply.Shown is then the output,
+	// and checkers get copies of the operations in their own form.
+	Show func(r *Request, final bool) any
 }
 
 // Clients are the clients of one run.
@@ -90,6 +99,9 @@ func (cs *Clients) Unserved() (client int, request string, responses []Response)
 	}
 	return 0, "", nil
 }
+
+// Probing reports whether a client is trying each kind of operation after the faults, at any node.
+func (cs *Clients) Probing(client int) bool { return cs.list[client-1].probing }
 
 // noteKey remembers a key for the final reads.
 func (cs *Clients) noteKey(w *Selected, key string) {

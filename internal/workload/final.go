@@ -17,15 +17,18 @@ func (c *Client) runFinalPhase() {
 		if keys := cs.run.Scenario.Space.Keys; len(keys) == 1 {
 			c.readKeys(keys) // before the probes overwrite the only key
 		}
+		c.probing = true
 		for _, o := range c.workload.drawnOperations() {
 			for try := 1; !c.perform(o, c.newProbe(o, try)); try++ {
 				c.MoveOn() // a node that stays cut off may accept each write, and never learn its outcome
 			}
 			cs.progress++
 		}
+		c.probing = false
 		c.revisitMisroutingNodes()
 	}
 	if !slices.ContainsFunc(cs.list, func(other *Client) bool { return other != c && (other == nil || !other.served) }) {
+		c.Sleep(cs.Settle)
 		for _, c.workload = range cs.Workloads {
 			c.readUntilConverged()
 		}
@@ -116,10 +119,10 @@ func (c *Client) readKeys(keys []string) {
 		case !o.ReadOnly:
 		case o.Key:
 			for _, key := range keys {
-				c.Call(Request{Kind: o.Kind, Key: key})
+				c.CallUntilOK(Request{Kind: o.Kind, Key: key})
 			}
 		default:
-			c.Call(Request{Kind: o.Kind})
+			c.CallUntilOK(Request{Kind: o.Kind})
 		}
 	}
 }

@@ -20,10 +20,11 @@ type History struct {
 
 // record is the context of an operation.
 type record struct {
-	workload *Selected
-	session  int
-	node     sim.NodeID // that was asked last
-	round    int        // of final reads; 0 for other operations
+	workload      *Selected
+	input, output any // in the form of the checker
+	session       int
+	node          sim.NodeID // that was asked last
+	round         int        // of final reads; 0 for other operations
 }
 
 // Session identifies the session of an operation: see Config.Roaming.
@@ -40,6 +41,10 @@ func (cs *Clients) collectHistory(w *Selected) *History {
 	h := &History{Lease: cs.Lease, records: cs.records, round: cs.rounds[w]}
 	for _, op := range cs.run.World.History() {
 		if r := cs.records[op.ID]; r != nil && r.workload == w {
+			if cs.Show != nil {
+				translated := *op
+				translated.Input, translated.Output, op = r.input, r.output, &translated
+			}
 			h.Ops = append(h.Ops, op)
 		}
 	}
@@ -57,7 +62,7 @@ func (cs *Clients) Judge() {
 		if w.prefix != "" {
 			property = w.Name + ": " + property
 		}
-		result.Ops, result.Shown = h.restoreOriginals(result.Ops), h.restoreOriginals(result.Shown)
+		result.Ops, result.Shown = cs.restoreOriginals(result.Ops), cs.restoreOriginals(result.Shown)
 		cs.run.Checks.Add(property, result)
 	}
 }
@@ -86,11 +91,10 @@ func SuggestLevel(level string) string {
 }
 
 // restoreOriginals replaces the copies that a checker has made of operations.
-func (h *History) restoreOriginals(ops []*sim.Op) (originals []*sim.Op) {
+func (cs *Clients) restoreOriginals(ops []*sim.Op) (originals []*sim.Op) {
 	for _, op := range ops {
-		i, found := slices.BinarySearchFunc(h.Ops, op.ID, func(op *sim.Op, id int) int { return op.ID - id })
-		if found && !slices.Contains(originals, h.Ops[i]) {
-			originals = append(originals, h.Ops[i])
+		if original := cs.run.World.History()[op.ID]; !slices.Contains(originals, original) {
+			originals = append(originals, original)
 		}
 	}
 	return originals

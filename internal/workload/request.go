@@ -11,17 +11,22 @@ import (
 
 // Request is one operation as a transport sends it. Its JSON form is that of sdk.Op, and must stay readable by every release of sdk.
 type Request struct {
-	Model  string `json:"model"`
-	Kind   string `json:"kind"`
-	Client int    `json:"client"`
-	Key    string `json:"key,omitempty"`
-	Value  string `json:"value,omitempty"`
-	Old    string `json:"old,omitempty"`    // that a cas expects
-	To     string `json:"to,omitempty"`     // the account that a transfer credits; Key is the one that it debits
-	Amount int64  `json:"amount,omitempty"` // of a transfer, or of an addition to a counter
-	Steps  []Step `json:"steps,omitempty"`  // of a transaction
+	Model    string        `json:"model"`
+	Kind     string        `json:"kind"`
+	Client   int           `json:"client"`
+	Key      string        `json:"key,omitempty"`
+	Value    string        `json:"value,omitempty"`
+	Old      string        `json:"old,omitempty"`      // that a cas expects
+	To       string        `json:"to,omitempty"`       // the account that a transfer credits; Key is the one that it debits
+	Amount   int64         `json:"amount,omitempty"`   // of a transfer, or of an addition to a counter
+	Steps    []Step        `json:"steps,omitempty"`    // of a transaction
+	Offset   int64         `json:"offset,omitempty"`   // in a log
+	Duration time.Duration `json:"duration,omitempty"` // for which a watch stays open
 
-	hold time.Duration // for which a lock is kept
+	hold     time.Duration // for which a lock is kept
+	distance int           // of a read's offset from the end of the log; negative for its start
+	probe    bool          // a read of a log succeeds only if it delivers a record
+	batch    []Position    // see Positions
 }
 
 // Step is one read or write of a transaction.
@@ -42,6 +47,9 @@ func (r *Request) String() string {
 	if r.Amount != 0 {
 		words = append(words, strconv.FormatInt(r.Amount, 10))
 	}
+	if r.Offset != 0 {
+		words = append(words, "at", strconv.FormatInt(r.Offset, 10))
+	}
 	for _, s := range r.Steps {
 		words = append(words, "["+strings.TrimSpace(s.Kind+" "+s.Key+" "+s.Value)+"]")
 	}
@@ -51,11 +59,14 @@ func (r *Request) String() string {
 // Result is what an operation returned. Its JSON form is that of sdk.Result.
 type Result struct {
 	// Value is empty for an absent key: clients never write an empty value.
-	Value    string           `json:"value,omitempty"`
-	Values   []string         `json:"values,omitempty"`
-	OK       bool             `json:"ok,omitempty"` // a comparison succeeded, or a lock was acquired
-	Number   int64            `json:"number,omitempty"`
-	Balances map[string]int64 `json:"balances,omitempty"`
+	Value     string           `json:"value,omitempty"`
+	Values    []string         `json:"values,omitempty"`
+	OK        bool             `json:"ok,omitempty"` // a comparison succeeded, or a lock was acquired
+	Number    int64            `json:"number,omitempty"`
+	Balances  map[string]int64 `json:"balances,omitempty"`
+	Records   []Record         `json:"records,omitempty"`
+	Oldest    int64            `json:"oldest,omitempty"` // the log has discarded the records below this offset
+	Committed []Position       `json:"-"`                // in place of OK and Number, with Config.BatchLogs
 }
 
 // element is a part of a list as servers write them: JSON, or words between spaces or commas.
@@ -82,4 +93,5 @@ type Reply struct {
 	// Misrouted is set if a healthy node sent the client to an address where nobody listens. Other nodes may hide that from this
 	// client, but not from one that knows only this node, so the client returns there until it ends.
 	Misrouted bool
+	Shown     any // the output in the run's history, with Config.Show
 }

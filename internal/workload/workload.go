@@ -72,10 +72,11 @@ const (
 	Token    // Found, and a Number unless it is 0
 	Reads    // a value for each read of a transaction
 	Balances // of all accounts
+	Records  // of a log
 )
 
 // all lists the workloads; the first is the default.
-var all = []*Workload{Keys, Register, Lists, ListAppend, ReadWrite, Set, Counter, Bank, Queue, Lock}
+var all = []*Workload{Keys, Register, Lists, ListAppend, ReadWrite, Set, Counter, Bank, Queue, Lock, Log, Echo, UniqueIDs}
 
 // Names lists the names of all workloads.
 func Names() []string { return collect.Map(all, func(w *Workload) string { return w.Name }) }
