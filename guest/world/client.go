@@ -83,13 +83,26 @@ func (w *World) checkClients() error {
 	if c.Lease != 0 && !slices.ContainsFunc(selection, func(s *workload.Selected) bool { return s.Workload == workload.Lock }) {
 		return w.errorAt("clients.lease", "only the model lock has leases; add model: lock, or remove this")
 	}
-	if err := w.checkChoice("clients.sessions", c.Sessions, sessionScopes); err != nil {
+	if err := cmp.Or(w.checkChoice("clients.sessions", c.Sessions, sessionScopes), w.checkServerGroup()); err != nil {
 		return err
 	}
 	if c.Program != "" {
 		return w.checkClientProgram()
 	}
 	return w.checkHTTPClients(selection)
+}
+
+func (w *World) checkServerGroup() error {
+	name, known := w.Clients.Group, names(w.Groups, func(g Group) string { return g.Name })
+	switch {
+	case name == "" && (len(known) <= 1 || !w.Clients.runWorkload()), slices.Contains(known, name):
+		return nil
+	case len(known) == 0:
+		return w.errorAt("clients.group", "the spec has no groups; remove this")
+	case name == "":
+		return w.errorAt("clients.group", "missing; name the group that clients ask, one of: %s", strings.Join(known, ", "))
+	}
+	return w.checkChoice("clients.group", name, known)
 }
 
 // fieldIfNamed returns the suffix of the path of a wrong operation, unless operations are a list.
@@ -125,6 +138,7 @@ func (c Clients) linearModel() func() checkers.Model {
 // clientState is what the checks after a run need of its clients.
 type clientState struct {
 	clients *workload.Clients // may be nil
+	machine *clientMachine    // nil without a client program
 	printed printedHistory
 }
 
@@ -144,10 +158,12 @@ func judgeClients(r *harness.Run) {
 }
 
 // addClients adds the plan's clients, and returns the wait until all are served. program is nil for HTTP.
-func (w *World) addClients(r *harness.Run, program *clientProgram, contact func(a, b sim.NodeID)) harness.Progress {
+func (w *World) addClients(ro *roster, program *openedProgram, contact func(a, b sim.NodeID)) harness.Progress {
+	r, servers := ro.run, w.findGroup(w.Clients.Group)
 	limits := w.withDeadline(r.Plan, harness.Progress{})
 	config := workload.Config{
-		Workloads: w.Clients.selection(), Servers: r.Servers, Healthy: r.Core,
+		Workloads: w.Clients.selection(),
+		Servers:   func() []sim.NodeID { return ro.members(servers) }, Healthy: func() []sim.NodeID { return ro.core(servers) },
 		Grace: limits.Grace, Recovery: limits.Budget, Lease: w.Clients.Lease, Roaming: w.Clients.Sessions == "client",
 		Connect: func(p *sim.Proc, _ int) workload.Transport {
 			return &httpTransport{Client: tcp.NewClient(p), world: w, run: r, contact: contact}
@@ -156,15 +172,13 @@ func (w *World) addClients(r *harness.Run, program *clientProgram, contact func(
 			r.Abort(w.errorAt("clients", "the result of %v %v", request, err))
 		},
 	}
-	var machine *clientMachine
 	if program != nil {
-		machine = &clientMachine{world: w, run: r}
-		config.Connect = func(p *sim.Proc, _ int) workload.Transport { return &programTransport{p, machine} }
+		config.Connect = func(p *sim.Proc, _ int) workload.Transport { return &programTransport{p, stateOf(r).machine} }
 	}
 	clients := workload.Start(r, config)
 	stateOf(r).clients = clients
-	if program != nil {
-		machine.start(program)
+	if program != nil && len(w.Clients.Faults) == 0 {
+		w.addClientMachine(r, program)
 	}
 	return harness.Progress{Await: clients.Await, Waiting: func() string { return w.describeUnserved(r, clients) }}
 }

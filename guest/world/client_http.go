@@ -26,7 +26,7 @@ type httpTransport struct {
 func (w *World) checkHTTPClients(selection workload.Selection) error {
 	c := w.Clients
 	switch {
-	case len(c.Args)+len(c.Env) > 0:
+	case len(c.Args)+len(c.Env)+len(c.Faults) > 0:
 		return w.errorAt("clients.program", "missing; for example: program: ./client")
 	case selection[0].Workload == workload.Log:
 		return w.errorAt("clients.model", "the model log needs a client program; for example: program: ./client")

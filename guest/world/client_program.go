@@ -26,12 +26,6 @@ const responseKey = "seedbed_response"
 // clientName is the host name of the client program's machine.
 const clientName = "client"
 
-// clientProgram is the program of clients.program, ready to run.
-type clientProgram struct {
-	*openedProgram
-	options guest.Options
-}
-
 func (w *World) checkClientProgram() error {
 	c := w.Clients
 	for _, unused := range []struct {
@@ -47,32 +41,57 @@ func (w *World) checkClientProgram() error {
 			return w.errorAt("clients.operations."+name, "a client program makes its own requests; list only names, for example: operations: [get, put]")
 		}
 	}
-	if _, taken := w.hosts()[clientName]; taken {
-		return w.errorAt("clients.program", "it runs on a machine named %s, and a node has that name; rename the node", clientName)
+	for i, kind := range c.Faults {
+		if err := w.checkAddedFaultKind(fmt.Sprintf("clients.faults[%d]", i), kind); err != nil && !c.hasAllFaults() {
+			return err
+		}
+	}
+	isTaken := func(n Node) bool {
+		return n.group.configure == nil && (n.Name == clientName || n.group.Name == clientName)
+	}
+	if slices.ContainsFunc(w.Nodes, isTaken) {
+		return w.errorAt("clients.program", "it runs on a machine named %s, and a node or group has that name; rename that", clientName)
 	}
 	return nil
 }
 
-// openClient returns nil if the clients have no program.
-func (w *World) openClient(ctx context.Context, inputs digest, progress io.Writer) (*clientProgram, error) {
-	c := w.Clients
-	if c.Program == "" {
-		return nil, nil
+func (c Clients) hasAllFaults() bool { return slices.Equal(c.Faults, Words{"all"}) }
+
+// clientGroup makes the program's machine a node of the plan, so that faults can strike it.
+func (w *World) clientGroup() Group {
+	g := Group{
+		Name: clientName, Program: w.Clients.Program, Nodes: Nodes{{Name: clientName}}, IndependentNodes: true, Tolerates: "0", path: "clients.",
+		configure: func(r *harness.Run, o *guest.Options) {
+			w.resolve().connectClientProgram(r, sim.NodeID(r.Plan.Nodes), o)
+		},
 	}
-	opened, err := w.openProgram(ctx, "clients.program", c.Program, inputs, progress)
-	if err != nil {
-		return nil, err
+	if w.Module != "" {
+		g.Module = "." // the client is relative to the spec, with or without faults
+	}
+	if !w.Clients.hasAllFaults() {
+		g.Faults.Only = w.Clients.Faults
+	}
+	return g
+}
+
+// openClient returns nil if the clients have no program. versions are those of all nodes.
+func (w *World) openClient(ctx context.Context, versions [][]*executable, inputs digest, progress io.Writer) (opened *openedProgram, err error) {
+	switch c := w.Clients; {
+	case c.Program == "":
+		return nil, nil
+	case len(c.Faults) > 0:
+		opened = versions[len(versions)-1][0].openedProgram
+	default:
+		g, v := &Group{Tags: w.Tags, Ldflags: w.Ldflags}, Version{Program: c.Program, path: "clients.program"}
+		if opened, err = w.openVersion(ctx, g, v, inputs, progress); err != nil {
+			return nil, err
+		}
 	}
 	if !opened.Mentions(responseKey) {
 		return nil, w.errorAt("clients.program", "%s does not call Serve of github.com/seedbed-sim/seedbed/sdk; "+
-			"a program that checks its own results belongs under workload", c.Program)
+			"a program that checks its own results belongs under workload", w.Clients.Program)
 	}
-	o := guest.Options{Name: clientName, Hosts: w.hosts(), Memory: int64(w.Memory), Args: slices.Concat(Words{programName(c.Program)}, c.Args)}
-	for _, name := range slices.Sorted(maps.Keys(c.Env)) {
-		o.Env = append(o.Env, name+"="+c.Env[name])
-	}
-	emitAssertions(opened.Program, &o)
-	return &clientProgram{opened, o}, nil
+	return opened, nil
 }
 
 // Messages between a client and the client program. Their JSON is the protocol of sdk.Serve.
@@ -108,32 +127,47 @@ type clientMachine struct {
 	senders []sim.NodeID // of each attempt, by its ID
 }
 
-// start adds the machine to the run.
-func (m *clientMachine) start(program *clientProgram) {
-	r, o := m.run, program.options
-	expectAssertions(r, program.assertions)
+// connectClientProgram sets the options of the machine that runs the program. They have Assert already.
+func (w *World) connectClientProgram(r *harness.Run, id sim.NodeID, o *guest.Options) {
+	m := &clientMachine{world: w, run: r, id: id}
+	stateOf(r).machine = m
+	// The placeholders are those of a server, such as {members:…} and the settings.
+	scope := w.scopeOf(launch{id: w.findGroup(w.Clients.Group).founders[0], settings: r.Plan.Settings})
+	o.Args = append([]string{programName(w.Clients.Program)}, names(w.Clients.Args, scope.Expand)...)
+	o.Env = slices.DeleteFunc(slices.Clone(o.Env), func(v string) bool { return !strings.HasSuffix(v, "="+guest.AssertFile) })
+	for _, name := range slices.Sorted(maps.Keys(w.Clients.Env)) {
+		o.Env = append(o.Env, name+"="+scope.Expand(w.Clients.Env[name]))
+	}
 	countContact := r.Situation(clientConnects)
 	o.Contact = func(sim.NodeID) { countContact() }
-	o.Console, o.PrintStdout = func() guest.Console { return &requestInput{} }, true
+	o.Console, o.PrintStdout, o.Again = func() guest.Console { return &requestInput{} }, true, 0
 	handleAssertion := o.Assert
 	o.Assert = func(env sim.Env, line string) {
 		if !m.forwardResponse(env, line) {
 			handleAssertion(env, line)
 		}
 	}
+}
+
+// addClientMachine runs the program on a machine that no fault strikes, where it has no reason to exit.
+func (w *World) addClientMachine(r *harness.Run, program *openedProgram) {
+	id := sim.NodeID(r.World.Nodes() + 1)
+	o := guest.Options{Name: clientName, Hosts: w.hosts(), Aliases: w.aliases(), Memory: int64(w.Memory)}
+	expectAssertions(r, program.assertions)
+	emitAssertions(program.Program, &o)
+	w.connectClientProgram(r, id, &o)
 	lastLine, panics := "nothing", panicLog{}
 	o.Line = func(env sim.Env, line string) {
 		lastLine = line
 		panics.add(line)
-		m.world.handleOutputLine(env, line)
+		w.handleOutputLine(env, line)
 	}
-	m.id = r.AddBystander(program.Nodes(o))
+	r.AddBystander(program.Nodes(o))
 	running := r.Checks.Always("the client program keeps running")
 	running.Hold()
 	r.World.Watch(func(s *sim.Step) {
-		if end, ok := s.Payload.(guest.Ended); ok && s.Node == m.id {
-			why := diagnoseExit(r, end, &panics, lastLine)
-			running.Violatef("it exited with code %d after printing: %s", end.Code, why)
+		if end, ok := s.Payload.(guest.Ended); ok && s.Node == id {
+			running.Violatef("it exited with code %d after printing: %s", end.Code, diagnoseExit(r, end, &panics, lastLine))
 		}
 	})
 }

@@ -49,6 +49,16 @@ func TestAClientProgramIsCheckedAndShrunk(t *testing.T) {
 	assert.LessOrEqual(t, len(small.Plan().Ops), 4, "of %d", len(r.Plan.Ops))
 }
 
+func TestFaultsStrikeTheClientMachine(t *testing.T) {
+	s, struck := openLines(t, "", linesClient+"\n  faults: [crash, kill, pause, isolate]"), int64(0)
+	for seed := range uint64(6) {
+		r := s.RunSeed(seed, harness.Options{})
+		require.Equal(t, checkers.Valid, r.Verdict, "seed %d: %s: %s", seed, r.Property, r.Detail)
+		struck += r.Contents.Get("crashes") // the server is exempt
+	}
+	assert.Positive(t, struck)
+}
+
 func TestMistakesOfAClientProgramAreReported(t *testing.T) {
 	for bug, want := range map[string]string{
 		"panics":  `"the client program keeps running": it exited with code 2 after printing: panic: no connection`,
@@ -95,6 +105,8 @@ func TestWrongClientsGetOneClearError(t *testing.T) {
 		"clients: {program: ., lease: 1s}":                                              "clients.lease: only the model lock has leases",
 		"clients: {port: 80, operations: [get]}":                                        "clients.operations: without a client program, each operation needs a request",
 		"clients: {port: 80, model: [set, keys]}":                                       "clients.model: HTTP clients run one model",
+		"clients: {program: ., faults: [crashes]}":                                      "clients.faults[0]: there is no fault",
+		"clients: {program: ., group: a}":                                               "clients.group: the spec has no groups",
 		"clients: {args: x}":                                                            "clients.program: missing",
 		"workload: {program: ., history: registers}":                                    "workload.history: unknown model",
 		"workload: {program: ., history: list-append, consistency: x}":                  "workload.consistency: \"x\" is not a level of this model; the choices are: strict",

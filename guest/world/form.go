@@ -99,6 +99,8 @@ func clientsForm() form {
 		optional("program", "A main package that calls sdk.Serve. It performs the operations in place of HTTP requests.", textForm("./client")),
 		optional("args", "Its arguments.", wordsForm()),
 		optional("env", "Its environment variables.", envForm()),
+		optional("faults", "The kinds of faults that strike its machine, or all. Default: none.", orList(textForm("all"))),
+		optional("group", "The group whose nodes clients ask, if there are several.", textForm("gateway")),
 		optional("port", "The HTTP port of the servers.", integerForm("8080", "a port", 0, 65535)),
 		optional("model", "The data type that the cluster implements; with a program, several may run side by side. Default: keys.",
 			orList(choiceForm(workload.Names()))),

@@ -120,6 +120,9 @@ func (w *World) resolve() *World {
 		}
 		r.addGroup(g)
 	}
+	if w.Clients.Program != "" && len(w.Clients.Faults) > 0 {
+		r.addGroup(w.clientGroup())
+	}
 	return &r
 }
 

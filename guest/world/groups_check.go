@@ -33,6 +33,8 @@ func (w *World) checkGroups() error {
 	for i, g := range w.groups {
 		at := strings.TrimSuffix(g.path, ".")
 		switch {
+		case g.configure != nil: // the fields that it is made of have their own checks
+			continue
 		case g.path == "":
 		case !hostName.MatchString(g.Name):
 			return w.errorAt(at, "%q is not a host name, which has letters, digits and hyphens; for example: store", g.Name)

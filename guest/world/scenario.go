@@ -50,7 +50,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		nodes[i].Env, nodes[i].Assert = append(nodes[i].Env, list[0].listening.Env...), list[0].listening.Assert
 		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(list[0].Program)
 	}
-	if c.client, err = w.openClient(ctx, inputs, progress); err != nil {
+	if c.client, err = w.openClient(ctx, versions, inputs, progress); err != nil {
 		return nil, err
 	}
 	if workload != nil {
@@ -88,7 +88,7 @@ type cluster struct {
 	nodes           []guest.Options
 	workload        *openedProgram // may be nil
 	workloadOptions guest.Options
-	client          *clientProgram // may be nil
+	client          *openedProgram // may be nil
 	awaitsSetup     bool           // one of the programs can call SetupComplete
 }
 
@@ -225,7 +225,7 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	case w.Clients.Body != nil:
 		await("clients are served", withCause(running, w.addClientBodies(r)))
 	case w.Clients.runWorkload():
-		await("clients are served", withCause(running, w.addClients(r, c.client, contact)))
+		await("clients are served", withCause(running, w.addClients(ro, c.client, contact)))
 	}
 	if c.workload != nil {
 		expectAssertions(r, c.workload.assertions)

@@ -40,7 +40,7 @@ func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Wri
 }
 
 func (w *World) workloadOptions(program *guest.Program) guest.Options {
-	o := guest.Options{Name: "workload", Hosts: w.hosts(), Memory: int64(w.Memory), Again: -1, Args: w.workloadArgs()}
+	o := guest.Options{Name: "workload", Hosts: w.hosts(), Aliases: w.resolve().aliases(), Memory: int64(w.Memory), Again: -1, Args: w.workloadArgs()}
 	for _, name := range slices.Sorted(maps.Keys(w.Workload.Env)) {
 		o.Env = append(o.Env, name+"="+w.Workload.Env[name])
 	}

@@ -126,8 +126,12 @@ type Clients struct {
 	Program string            `yaml:"program"`
 	Args    Words             `yaml:"args"`
 	Env     map[string]string `yaml:"env"`
+	// Faults are the kinds that strike the program's machine, or "all" for those of the nodes. By default none does.
+	Faults Words `yaml:"faults"`
 
-	Port uint16 `yaml:"port"`
+	// Group is the group whose nodes clients ask. It may be empty if there is only one.
+	Group string `yaml:"group"`
+	Port  uint16 `yaml:"port"`
 	// Model is the data type that the cluster implements, "keys" by default; docs/reference/workloads.md lists them. With a Program,
 	// it may be several, separated by commas.
 	Model string `yaml:"model"`

@@ -157,7 +157,7 @@ func scenarioOfServers(w *World, servers func(sim.NodeID) sim.Node) *harness.Sce
 	w = w.resolve()
 	s := &harness.Scenario{Name: w.Name, Space: w.faultSpace(), Tail: tail, Judge: judgeClients, Build: func(r *harness.Run) {
 		r.AddServers(servers)
-		served := w.addClients(r, nil, w.watchContacts(r))
+		served := w.addClients(w.newRoster(r, make([][]*executable, len(w.Nodes))), nil, w.watchContacts(r))
 		served.Budget = time.Minute
 		r.Liveness("clients are served", served)
 	}}
