@@ -117,6 +117,7 @@ func (w *World) fieldIfNamed(at string, wrong *workload.ChoiceError) string {
 func (c Clients) addOperations(s *nemesis.Space) {
 	switch {
 	case c.runWorkload():
+		c.scaleLoad(s)
 		if s.OpKinds = c.selection().OpKinds(); c.Program == "" && !c.hasKeys() {
 			s.Keys = s.Keys[:1]
 		}
@@ -125,6 +126,22 @@ func (c Clients) addOperations(s *nemesis.Space) {
 		}
 	case c.Body == nil:
 		s.Clients, s.Ops = nemesis.Range[int]{}, nemesis.Range[int]{}
+	}
+}
+
+// mostKeys is the number of letters: keys are a, b, c and so on.
+const mostKeys = 26
+
+func (c Clients) scaleLoad(s *nemesis.Space) {
+	if c.Count > 0 {
+		s.Clients = nemesis.Range[int]{Min: c.Count, Max: c.Count}
+	}
+	if c.Rate > 0 {
+		ops := max(1, int(time.Duration(c.Rate)*(s.Duration.Max-s.Calm)/time.Second))
+		s.Ops = nemesis.Range[int]{Min: ops, Max: ops}
+	}
+	if c.Keys > 0 {
+		s.Keys = strings.Split("abcdefghijklmnopqrstuvwxyz"[:min(c.Keys, mostKeys)], "")
 	}
 }
 

@@ -2,6 +2,7 @@ package world
 
 import (
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
 // openLines returns the scenario of one server of testdata/lines, which keeps its data in memory.
@@ -94,6 +96,13 @@ func TestAPrintedHistoryIsChecked(t *testing.T) {
 	}
 	assert.Equal(t, checkers.Valid, run("keeps-first", "args: json, consistency: eventual").Verdict)
 	assert.ErrorContains(t, run("", "args: silent").Err, "the program printed no entry of a history")
+}
+
+func TestTheLoadIsAsTheSpecSays(t *testing.T) {
+	p := mustReadText(t, "program: .\nnodes: 1\nfaults: {time: 10s, calm: 5s}\nclients: {program: ., count: 7, rate: 30, keys: 9}").faultSpace().Draw(1)
+	assert.Equal(t, 7, p.Clients)
+	assert.Len(t, p.Ops, 300)
+	assert.Equal(t, "i", slices.Max(names(p.Ops, func(op nemesis.Op) string { return op.Key })))
 }
 
 func TestWrongClientsGetOneClearError(t *testing.T) {

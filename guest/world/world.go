@@ -137,6 +137,11 @@ type Clients struct {
 	Model string `yaml:"model"`
 	// Consistency is the level that the cluster guarantees; the default is the model's strongest. It may be several, as Model.
 	Consistency string `yaml:"consistency"`
+	// Count is the number of clients, Rate their operations per second in all, and Keys the number of keys. The defaults are
+	// 3 to 5, 100 to 150 in a run, and 4.
+	Count int `yaml:"count"`
+	Rate  int `yaml:"rate"`
+	Keys  int `yaml:"keys"`
 	// Sessions is "client" if session guarantees last when a client moves to another node. By default they hold per "node".
 	Sessions string `yaml:"sessions"`
 	// Lease is how long a lock is held for certain after it was requested; 0 means until it is released.
