@@ -8,7 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/runlog"
 	"github.com/seedbed-sim/seedbed/internal/stacks"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -66,7 +68,8 @@ func oneWord(text string) (string, error) {
 type storyJSON struct {
 	resultJSON
 	Story    []report.Sentence `json:"story"`
-	Suspects []stacks.Suspect  `json:"suspects,omitempty"` // the goroutines that matter, if real programs hang
+	Suspects []stacks.Suspect  `json:"suspects,omitempty"`    // the goroutines that matter, if real programs hang
+	Unusual  runlog.Unusual    `json:"unusual_logs,omitzero"` // errors and warnings that passing runs lack
 }
 
 // tracedJSON is what is told of a recording.
@@ -121,14 +124,22 @@ func (r *runner) explain(value string, asJSON bool) error {
 	if err == nil && value == "" && r.scenario.Digest != "" && stacks.IsHang(result) {
 		suspects, err = stacks.FindSuspects(r.scenario, r.plan)
 	}
+	var unusual runlog.Unusual
+	if err == nil && value == "" && r.scenario.Digest != "" && result.Verdict == checkers.Invalid {
+		unusual = runlog.NewBaseline(r.scenario).FindUnusual(result)
+	}
 	switch {
 	case err != nil:
 		return err
 	case asJSON:
-		return r.printJSON(storyJSON{newResultJSON(result), story, suspects})
+		return r.printJSON(storyJSON{newResultJSON(result), story, suspects, unusual})
 	}
 	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", result.Scenario, result.Plan.Seed, result.Line())
-	if err := report.WriteStory(r.stdout, story); err != nil || len(suspects) == 0 {
+	err = report.WriteStory(r.stdout, story)
+	if len(unusual.Lines) > 0 {
+		fmt.Fprintln(r.stdout, unusual)
+	}
+	if err != nil || len(suspects) == 0 {
 		return err
 	}
 	_, err = fmt.Fprintln(r.stdout, stacks.FormatSuspects(suspects))

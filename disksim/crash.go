@@ -4,6 +4,9 @@ import "github.com/seedbed-sim/seedbed/sim"
 
 // Crash implements sim.Storage. Its time and memory are in proportion to the unsynced mutations, not to the files.
 func (d *Disk) Crash(departed uint64) {
+	if d.watcher != nil {
+		defer d.watcher.beginCrash(departed)()
+	}
 	d.void()
 	d.crashes++
 	d.stats.Crashes++
@@ -62,6 +65,8 @@ func (d *Disk) decide() {
 	c := crash{
 		mode:  d.config.Crash[sim.Scale(draws.At(0), uint64(len(d.config.Crash)))],
 		coins: sim.NewStream(draws.At(1), "coin"),
+
+		watcher: d.watcher,
 	}
 	if d.nextCrash != 0 {
 		c.mode = d.nextCrash
@@ -102,6 +107,9 @@ func (d *Disk) decideNames(c *crash, parts []change) {
 	for _, part := range parts {
 		lost = lost || d.isLost(part.from) || d.isLost(part.to)
 	}
+	if lost {
+		c.watcher.noteMissed(parts[0].seq, 0, 0)
+	}
 	c.orderLost = c.orderLost || lost && parts[0].ordered
 	for i := range parts {
 		if !lost {
@@ -140,6 +148,8 @@ type crash struct {
 	coins sim.Stream // by mutation
 
 	orderLost bool // an ordered change was lost, and so are all after it
+
+	watcher *watcher // may be nil
 }
 
 // coin is a fair one for each mutation.
@@ -232,6 +242,7 @@ func (s *settling) byMutation() {
 		switch {
 		case !s.keepsWhole(m):
 			s.lost += int64(len(piece))
+			s.watcher.noteMissed(m.seq, m.off, m.off+int64(len(piece)))
 		case m.isCut():
 			s.resize(m.off)
 		default:
@@ -297,6 +308,8 @@ func (s *settling) byUnit(unit int64) {
 			end = s.top
 			if sized {
 				follows = m.off
+			} else {
+				s.watcher.noteMissed(m.seq, 0, 0)
 			}
 		}
 		whole, some := true, false
@@ -319,6 +332,9 @@ func (s *settling) byUnit(unit int64) {
 				}
 			} else {
 				whole = false
+				if !m.isCut() {
+					s.watcher.noteMissed(m.seq, off, next)
+				}
 			}
 			off = next
 		}

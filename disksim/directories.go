@@ -85,6 +85,8 @@ func (d *Disk) decideByDirectory(c *crash) {
 	for i, parts := range slices.Backward(operations) {
 		if keep[i] = isSynced(parts) || c.keeps(&change{seq: parts[0].seq}) || needs.includes(parts); keep[i] {
 			needs.add(parts)
+		} else {
+			c.watcher.noteMissed(parts[0].seq, 0, 0)
 		}
 	}
 	tree := d.durableTree()

@@ -41,6 +41,8 @@ type Disk struct {
 	stats        Stats
 
 	unix *unixDisk // nil until it is mounted
+
+	watcher *watcher // nil unless the run is observed
 }
 
 // New returns an empty disk. All its draws are named by seed and id.
@@ -125,7 +127,10 @@ func (d *Disk) void() {
 }
 
 // Synced implements sim.Storage.
-func (d *Disk) Synced(token uint64, _ error) {
+func (d *Disk) Synced(token uint64, err error) {
+	if d.watcher != nil {
+		d.watcher.reportSync(token, err)
+	}
 	i := 0
 	for i < len(d.syncing) && d.syncing[i].token != token {
 		i++

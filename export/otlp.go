@@ -249,7 +249,7 @@ func (s *spans) note(sp *span, t *trace.Step) {
 		sp.Events = append(sp.Events, spanEvent{at, "fact", []attribute{text("text", t.Text), number("seedbed.step", t.N)}})
 	}
 	for _, l := range t.Logs {
-		sp.Events = append(sp.Events, spanEvent{at, "log", []attribute{text("text", l.Text), text("node", s.header.Name(l.Node))}})
+		sp.Events = append(sp.Events, spanEvent{at, logKind(l), []attribute{text("text", l.Text), text("node", s.header.Name(l.Node))}})
 	}
 	if t.N == s.marked {
 		sp.Events = append(sp.Events, spanEvent{at, "violation", []attribute{text("property", s.header.Property), text("detail", s.header.Detail)}})

@@ -245,7 +245,7 @@ func (p *timeline) arrive(s *trace.Step, lane int) {
 // notes are the instants of a step: what was logged, and the violation.
 func (p *timeline) notes(s *trace.Step) {
 	for _, l := range s.Logs {
-		p.instant(l.Node, laneHandlers, s, "log", l.Text)
+		p.instant(l.Node, laneHandlers, s, logKind(l), l.Text)
 	}
 	p.now = s.At
 	if s.N == p.marked {
@@ -256,6 +256,13 @@ func (p *timeline) notes(s *trace.Step) {
 		p.on(s.Node, lane, event{Name: "VIOLATION", Cat: "violation", Ph: "i", Scope: "g", Ts: micros(s.At),
 			Args: args{Step: p.header.Step, Property: p.header.Property, Detail: p.header.Detail}})
 	}
+}
+
+func logKind(l trace.Log) string {
+	if l.Disk {
+		return "disk"
+	}
+	return "log"
 }
 
 func (p *timeline) instant(node sim.NodeID, lane int, s *trace.Step, cat, text string) {

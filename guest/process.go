@@ -46,6 +46,7 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	}
 	output := &lineWriter{process: g, handle: g.emitLine}
 	exec := kernel.Exec{Args: g.options.Args, Env: g.options.Env, Memory: addressSpace{g}, Stdout: output, Stderr: output}
+	exec.CallSite = g.findCallSite
 	if assert := g.options.Assert; assert != nil {
 		exec.Devices = map[string]func() io.Writer{AssertFile: func() io.Writer {
 			return &lineWriter{process: g, handle: func(line string) { assert(m.Env, line) }}

@@ -57,6 +57,28 @@ func (g *process) suspend() (*unwind.Process, error) {
 	return p, nil
 }
 
+// findCallSite returns the file and line of the system call in progress, outside the standard library. In a dependency that is
+// mostly a thin wrapper, so the next files that led there follow it.
+func (g *process) findCallSite() string {
+	p, err := g.suspend()
+	if err != nil {
+		return "" // the program has no symbols
+	}
+	const mostFiles = 3
+	var positions []string
+	previous := ""
+	for _, f := range p.CallStack() {
+		if f.IsStandard() || strings.HasPrefix(f.Function, "golang.org/x/sys/") || f.File == previous {
+			continue
+		}
+		positions, previous = append(positions, f.Position()), f.File
+		if inDependency := strings.Contains(f.File, "@"); !inDependency || len(positions) == mostFiles {
+			break
+		}
+	}
+	return strings.Join(positions, " ← ")
+}
+
 // describeEndless says where a program computes without a pause. err has ended it.
 func (g *process) describeEndless(err error) string {
 	const mostFrames = 12

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/fileop"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -161,6 +162,13 @@ type hashing struct {
 func (h *hashing) Step(s *sim.Step) {
 	h.hashes = append(h.hashes, h.world.DeepHash())
 	h.Observer.Step(s)
+}
+
+// ObserveFile implements fileop.Observer.
+func (h *hashing) ObserveFile(id sim.NodeID, e fileop.Event) {
+	if files, ok := h.Observer.(fileop.Observer); ok {
+		files.ObserveFile(id, e)
+	}
 }
 
 // findDivergence finds the first step in which two recorded runs differ.
@@ -335,10 +343,16 @@ func lastCausalSteps(file *trace.Reader, step uint64, n int) ([]trace.Step, erro
 		if s.Kind == sim.KindFact {
 			told[s.Cause] = true
 		}
+		s.Logs = slices.DeleteFunc(s.Logs, isRoutineFileEvent)
 		last = append(last, s)
 	}
 	slices.Reverse(last)
 	return last, nil
+}
+
+func isRoutineFileEvent(l trace.Log) bool {
+	_, trouble := fileop.ParseTrouble(l.Text)
+	return l.Disk && !trouble
 }
 
 // A failure lists the latestFaults before the violation. It adds earlier ones that overlap the violation, up to mostFaults in all.

@@ -73,7 +73,7 @@ func storyOf(t *trace.Reader, most uint64) ([]Sentence, error) {
 	s.includeSenderFacts()
 	s.dropDistantSteps()
 	s.circumstances()
-	list := slices.Concat(skipped, s.sentences(), s.repeated(), s.unheard(), s.waits())
+	list := slices.Concat(skipped, s.insertFileEvents(s.sentences()), s.repeated(), s.unheard(), s.waits())
 	promises, err := s.describeDoubleVote(t)
 	if err != nil {
 		return nil, err
@@ -114,6 +114,7 @@ func (s *story) readAll(t *trace.Reader, most uint64) (skipped []Sentence, err e
 			return nil, err
 		}
 		s.read(&step)
+		s.readFileEvents(&step)
 		s.addLogAndStateSteps(&step)
 	}
 	s.causal, s.servers = &sim.Causal{}, &sim.Causal{}
@@ -143,6 +144,7 @@ type story struct {
 	trails   []*trail    // of what may be a value that it is about
 	logs     *logs
 	traffic  *wire.Traffic // of real programs
+	disk     diskEvents
 
 	// While steps are read:
 	inputs map[sim.NodeID]trace.Step // what came last to a node

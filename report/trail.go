@@ -77,7 +77,9 @@ func (s *story) addLogAndStateSteps(step *trace.Step) {
 		return
 	}
 	for _, log := range step.Logs {
-		add(log.Node, log.Text, "logs "+log.Text)
+		if !log.Disk {
+			add(log.Node, log.Text, "logs "+log.Text)
+		}
 	}
 	for _, c := range step.Changes {
 		for _, tr := range s.trails {

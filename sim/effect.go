@@ -177,6 +177,14 @@ func (n *incarnation) Disk() Disk {
 // port is an incarnation as its Storage sees it.
 type port incarnation
 
+// Observer lets a Storage report what its files go through. It is nil where Logf would record nothing.
+func (p *port) Observer() Observer {
+	if p.guard&(guardVoid|guardDoomed) != 0 {
+		return nil
+	}
+	return p.w.config.Observer
+}
+
 func (p *port) Write(data []byte) bool {
 	n := (*incarnation)(p)
 	if n.guard != 0 && !n.gate() {

@@ -90,7 +90,7 @@ func sampleSteps() []Step {
 		{Step: sim.Step{N: 1, Kind: sim.KindBoot, Node: 1, Incarnation: 1, Lamport: 1}},
 		{Step: sim.Step{N: 2, At: 5, Kind: sim.KindDeliver, Node: 1, Peer: 2, Packet: 3, Cause: 1, Lamport: 9, Incarnation: 1},
 			Text: "AppendEntries{Term:7 Prev:41}", Changes: []Change{{"Role", "Follower", "Leader"}, {"Log[3]", "", "7"}},
-			Logs: []Log{{1, "term 7"}}},
+			Logs: []Log{{Node: 1, Text: "term 7"}}},
 		{Step: sim.Step{N: 3, At: 1e9, Kind: sim.KindDeliver, Node: 1, Peer: 2, Packet: 4, Cause: 2, Lamport: 10, Incarnation: 1},
 			Text: "AppendEntries{Term:7 Prev:42}", Changes: []Change{{"Log[3]", "7", "8"}}},
 	}

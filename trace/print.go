@@ -85,7 +85,11 @@ func (p *textPrinter) step(s *Step) {
 	number := strconv.FormatUint(s.N, 10)
 	p.lines = append(p.lines, line{number, s.At.String(), p.header.Name(s.Node), s.Kind.String(), what, state})
 	for _, l := range s.Logs {
-		p.lines = append(p.lines, line{node: p.header.Name(l.Node), kind: "log", what: l.Text})
+		kind := "log"
+		if l.Disk {
+			kind = "disk"
+		}
+		p.lines = append(p.lines, line{node: p.header.Name(l.Node), kind: kind, what: l.Text})
 	}
 }
 
@@ -167,6 +171,8 @@ type jsonStep struct {
 	Text        string       `json:"text,omitempty"`
 	State       []jsonChange `json:"state,omitempty"`
 	Logs        []jsonLog    `json:"log,omitempty"`
+
+	Disk []jsonFileEvent `json:"disk,omitempty"`
 }
 
 type jsonChange struct {
@@ -195,7 +201,11 @@ func (h *Header) json(s *Step) jsonStep {
 		out.State = append(out.State, jsonChange(c))
 	}
 	for _, l := range s.Logs {
-		out.Logs = append(out.Logs, jsonLog{name(l.Node), l.Text})
+		if line := (jsonLog{name(l.Node), l.Text}); l.Disk {
+			out.Disk = append(out.Disk, newJSONFileEvent(line))
+		} else {
+			out.Logs = append(out.Logs, line)
+		}
 	}
 	return out
 }

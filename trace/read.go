@@ -404,7 +404,7 @@ func (f *frameReader) next(s *Step, wanted func(*sim.Step) bool) (want bool) {
 		node := sim.NodeID(uint32(f.logs.body.bounded(math.MaxUint32)))
 		text := f.logs.get(nil, want)
 		if want {
-			s.Logs = append(s.Logs, Log{node, text})
+			s.Logs = append(s.Logs, newLog(node, text))
 		}
 		f.logged = ahead(&f.logs.body, f.logged)
 		if lines == stepLines {

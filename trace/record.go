@@ -20,7 +20,7 @@ import (
 // at maps of up to 32 entries and at the first 4 and last 12 elements of longer slices; a larger map shows its size, and
 // whatever lies beyond these limits does not show. Functions, channels, and what a node holds of the engine (Env, Disk,
 // File, *rand.Rand) are left out. Texts are cut: payloads and log lines at 1024 bytes, values in a state at 256; steps at
-// 64 changes and 128 log lines.
+// 64 changes, 128 log lines, 128 file operations and 128 failed or lost ones.
 //
 // It is not safe for concurrent use. The io.Writer is written to by another goroutine, though never by two at a time, until
 // Close or Err returns.
@@ -31,7 +31,8 @@ type Recorder struct {
 	id    sim.NodeID
 	lines int // of the last step
 
-	capture capture
+	capture    capture
+	fileEvents [2]int // likewise: ordinary ones, and failures and losses
 
 	batch   *batch        // that is being filled
 	spare   chan *batch   // empty ones
@@ -60,7 +61,7 @@ func (r *Recorder) Step(s *sim.Step) {
 	r.pass()
 	r.batch.step(s, r.payload(s))
 	r.capture.add(s)
-	r.lines = 0
+	r.lines, r.fileEvents = 0, [2]int{}
 }
 
 // pass has a full batch emptied, after those before it, while the run fills another one.

@@ -44,10 +44,11 @@ func (c Change) String() string {
 	}
 }
 
-// Log is one line of a node's Logf.
+// Log is one line of a node's Logf, or a file event of a real program.
 type Log struct {
 	Node sim.NodeID
 	Text string
+	Disk bool // it describes a file operation, or what a crash lost
 }
 
 // Header says what run a trace is of.

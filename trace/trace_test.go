@@ -49,7 +49,7 @@ func drawSteps(t *rapid.T) []trace.Step {
 			})
 		}
 		for range rapid.IntRange(0, 2).Draw(t, "lines") {
-			s.Logs = append(s.Logs, trace.Log{Node: node.Draw(t, "by"), Text: drawText.Draw(t, "line")})
+			s.Logs = append(s.Logs, trace.Log{Node: max(node.Draw(t, "by"), 0), Text: drawText.Draw(t, "line"), Disk: rapid.Bool().Draw(t, "disk")})
 		}
 		return s
 	}), 0, 50).Draw(t, "steps")

@@ -64,7 +64,7 @@ func (t *Writer) Write(s *Step) error {
 		t.change(s.N, s.Node, []byte(c.Path), []byte(c.Old), []byte(c.New))
 	}
 	for _, l := range s.Logs {
-		t.log(l.Node, []byte(l.Text))
+		t.log(l.storedNode(), []byte(l.Text))
 	}
 	return t.err
 }
@@ -76,6 +76,9 @@ func (s *Step) check() error {
 		sum += len(c.Path) + len(c.Old) + len(c.New)
 	}
 	for _, l := range s.Logs {
+		if l.Node < 0 {
+			return fmt.Errorf("trace: step %d has a log line of node %d, which is negative", s.N, l.Node)
+		}
 		longest = max(longest, len(l.Text))
 		sum += len(l.Text)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/assertions"
 	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/runlog"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -78,6 +79,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		ext4.Build = func(r *harness.Run) { w.buildRun(r, c.onExt4()) }
 		s.Annotate = compareWithExt4(&ext4)
 	}
+	runlog.AnnotateFailures(s)
 	annotateHangs(s)
 	return s, nil
 }

@@ -41,23 +41,27 @@ var rules = []rule{
 	{pkg: "models/journal", ours: "models/replicated wal sim", linted: true},                                // what members keep of such a log
 	{pkg: "models/*", ours: "models/replicated models/siblings models/journal wal sim clock", linted: true}, // never one another else
 	{pkg: "netsim", ours: "sim clock", linted: true},
-	{pkg: "disksim", ours: "sim clock internal/volume", linted: true},
-	{pkg: "internal/volume", ours: "sim", linted: true},
+	{pkg: "disksim", ours: "sim clock internal/volume internal/fileop", linted: true},
+	{pkg: "internal/fileop", ours: "sim", linted: true},
+	{pkg: "internal/volume", ours: "sim internal/fileop", linted: true},
 	{pkg: "nemesis", ours: "netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
 	{pkg: "internal/topic", ours: "sim internal/collect", linted: true},
 	{pkg: "checkers", ours: "sim clock internal/collect internal/topic", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
 	{pkg: "internal/consistency", ours: "checkers sim internal/collect", linted: true},
-	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf internal/packet", others: "github.com/klauspost/compress"},
+	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf internal/packet internal/fileop", others: "github.com/klauspost/compress"},
 	{pkg: "internal/wire", ours: "internal/packet trace sim clock", others: "golang.org/x/net"},
 	{pkg: "internal/wire/wiretest", ours: "guest/tcp guest/udp netsim trace sim clock", others: suites},
 	{pkg: "export", ours: "trace checkers sim clock internal/collect internal/packet internal/wire"}, // never a scenario
-	{pkg: "report", ours: "trace nemesis sim clock internal/collect internal/wire"},
+	{pkg: "report", ours: "trace nemesis sim clock internal/collect internal/wire internal/fileop"},
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "harness checkers nemesis internal/schedule"},
-	{pkg: "harness", ours: "internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect"},                           // never a model
+	{pkg: "harness", ours: "internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"},           // never a model
 	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},             // and no protocol
 	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"}, // any replicated log, and no protocol
+	{pkg: "internal/logline"},
+	{pkg: "internal/runlog", ours: "harness checkers nemesis trace sim clock internal/fileop internal/logline"},
+	{pkg: "internal/diskimage", ours: "harness nemesis disksim sim internal/fileop internal/volume"},
 	{pkg: "internal/monitor", ours: "harness nemesis netsim sim"},
 	{pkg: "internal/logcheck", ours: "internal/monitor harness models/raft models/replicated checkers nemesis sim internal/collect"},
 	{pkg: "scenarios/internal/kit", ours: "harness nemesis netsim sim"},
@@ -72,7 +76,7 @@ var rules = []rule{
 
 	{pkg: "assert"}, // is compiled into users' programs
 	{pkg: "guest/wasi", linted: true},
-	{pkg: "guest/internal/vfs", ours: "guest/internal/linux internal/volume sim", linted: true},
+	{pkg: "guest/internal/vfs", ours: "guest/internal/linux internal/volume sim internal/fileop", linted: true},
 	{pkg: "guest/files", ours: "guest/internal/linux guest/internal/vfs guest/wasi internal/volume sim clock", linted: true},
 	{pkg: "guest/internal/inet", ours: "guest/wasi sim", linted: true},
 	{pkg: "guest/internal/tcp", ours: "guest/internal/inet guest/wasi sim internal/packet", linted: true},
@@ -87,7 +91,7 @@ var rules = []rule{
 	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
 	{pkg: "internal/placeholders"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
-	{pkg: "guest/world", ours: "internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/world", ours: "internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
 	{pkg: "guest/build", ours: "guest/wasm internal/cache"},                                          // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 
@@ -99,7 +103,7 @@ var rules = []rule{
 	// Front ends: only mains and tests import them.
 	{pkg: "simtest", ours: "internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
-	{pkg: "cli", ours: "internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire",
+	{pkg: "cli", ours: "internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},

@@ -4,13 +4,23 @@
 // It implements nothing. Package disksim offers a Volume through Mounter, beside sim.FileSystem, which is released and cannot grow.
 package volume
 
-import "github.com/seedbed-sim/seedbed/sim"
+import (
+	"github.com/seedbed-sim/seedbed/internal/fileop"
+	"github.com/seedbed-sim/seedbed/sim"
+)
 
 // Mounter is a sim.Disk that can hold a Volume.
 type Mounter interface {
 	// Mount returns the volume of this incarnation. If ordered, a crash keeps no Bind without all earlier ones, as one journal does.
 	// Otherwise it keeps any of them, provided that the directories still form a tree.
 	Mount(ordered bool) Volume
+}
+
+// Watchable is a sim.Disk that passes file events on to the observer of the run, and adds what crashes lose.
+type Watchable interface {
+	// Watch returns nil if nobody observes files. Otherwise the result must be called right after each change of the volume, and
+	// each start of a sync. With lyingSync, the syncs that it is told of were not started.
+	Watch(lyingSync bool) func(fileop.Event)
 }
 
 // Volume stores files under their paths: "a/b" for a file, "a/b/" for a directory. Its errors are those of package sim.

@@ -15,6 +15,7 @@ import {mount as mountSearch} from "./search.js";
 import {mount as mountVerdict} from "./verdict.js";
 import {mount as mountSteps, mountPast} from "./steps.js";
 import {mount as mountState} from "./state.js";
+import {mount as mountOutput} from "./output.js";
 import {mount as mountFaults} from "./faults.js";
 import {mount as mountStrips} from "./strips.js";
 import {mount as mountCurves} from "./curves.js";
@@ -27,6 +28,7 @@ import {follow} from "./address.js";
 const tabs = [
 	{name: "Difference", mount: mountDifference, print: true, when: view => view.pair},
 	{name: "Verdict", mount: mountVerdict, print: true},
+	{name: "Output", mount: mountOutput, when: view => view.hasPrograms},
 	{name: "Causal past", mount: mountPast},
 	{name: "State", mount: mountState},
 	{name: "Steps", mount: mountSteps},
@@ -67,6 +69,7 @@ async function open(about, n, pair) {
 	view.part = asked.ends(trace);
 	if (violated(trace.header)) view.story = about.served ? story() : Promise.resolve(about.story ?? []);
 	note(asked.trouble(trace.file));
+	view.hasPrograms = await trace.hasPrograms();
 	view.suffix = suffix;
 	view.pair = pair;
 	view.failed = fail;

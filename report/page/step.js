@@ -52,7 +52,7 @@ export function mount(root, trace, view) {
 			...messageCards(view, i),
 			facts,
 			changes.children.length > 0 ? el("h3", {}, by === i ? "changed its state" : "its handler changed") : "", changes,
-			...(texts?.logs?.length ? [el("h3", {}, "logged"), el("ul", {class: "logs"}, ...texts.logs.slice(0, 40).map(l => el("li", {}, el("b", {}, name(l.node)), " ", ...saying(l.text, 1000))))] : []));
+			...logged("logged", texts?.logs.filter(l => !l.disk), name), ...logged("on disk", texts?.logs.filter(l => l.disk), name));
 		if (texts && spoken !== i) {
 			spoken = i;
 			const violated = run.violation?.at === i ? " The violation was detected here." : "";
@@ -63,6 +63,12 @@ export function mount(root, trace, view) {
 	view.on("texts", () => { if (lacks) draw(); });
 	view.on("progress", () => { if (run.complete) draw(); });
 	draw();
+}
+
+// logged lists the first of a step's log lines or file events under a title.
+function logged(title, lines, name) {
+	if (!lines?.length) return [];
+	return [el("h3", {}, title), el("ul", {class: "logs"}, ...lines.slice(0, 40).map(l => el("li", {}, el("b", {}, name(l.node)), " ", ...saying(l.text, 1000))))];
 }
 
 // named are the words of a violation that may stand in a list.

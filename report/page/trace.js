@@ -63,6 +63,14 @@ export class Trace {
 		this.columns.loaded[i] = true;
 	}
 
+	// hasPrograms tells whether real programs run, by the name of a cluster spec or else by the start of one in the first frame.
+	async hasPrograms() {
+		if (/\.ya?ml(@|$)/i.test(this.header.scenario ?? "")) return true;
+		if (this.frames.length === 0) return false;
+		const {b, at, end} = new Frame(this.frames[0], await this.block(this.frames[0].offset)).cols[colTexts];
+		return utf8.decode(b.subarray(at, end)).includes("Started{Program:");
+	}
+
 	// frameOf is the index of the frame that has step n.
 	frameOf(n) {
 		let low = 0, high = this.frames.length - 1;
@@ -263,12 +271,15 @@ class Frame {
 			if (pause && i % 512 === 511) await pause();
 			if (this.next(i, s) & hasText) s.text = texts.get();
 			for (; changed === i; changed = ahead(changes.body, changed)) s.changes.push(change(changes, slots));
-			for (; logged === i; logged = ahead(logs.body, logged)) s.logs.push({node: logs.body.uint(), text: logs.get()});
+			for (; logged === i; logged = ahead(logs.body, logged)) s.logs.push(logLine(logs.body.uint() | 0, logs.get()));
 			steps.push(s);
 		}
 		return steps;
 	}
 }
+
+// logLine is a line that a node logged, or a file event: that has the complement of its node.
+function logLine(node, text) { return node < 0 ? {node: ~node, text, disk: true} : {node, text}; }
 
 // change is a difference in a node's state: {path, from, to}, empty where the element was added or removed.
 function change(r, slots) {

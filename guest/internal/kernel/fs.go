@@ -25,7 +25,7 @@ type fileSystem struct {
 // newFileSystem mounts the disk, and adds the files that every machine has.
 func newFileSystem(m *Machine) *fileSystem {
 	fs := &fileSystem{machine: m}
-	config := vfs.Config{Now: fs.now, ProvidedAt: epoch - int64(24*time.Hour)}
+	config := vfs.Config{Now: fs.now, ProvidedAt: epoch - int64(24*time.Hour), CallSite: fs.callSite, LyingSync: m.config.LyingSync}
 	if m.config.POSIX {
 		config.Rules = vfs.POSIX
 	}
@@ -47,6 +47,13 @@ func (fs *fileSystem) now() int64 {
 		return p.Realtime()
 	}
 	return unixTime(fs.machine.Now())
+}
+
+func (fs *fileSystem) callSite() string {
+	if p := fs.machine.process; p != nil && p.exec.CallSite != nil {
+		return p.exec.CallSite()
+	}
+	return ""
 }
 
 // processFiles is the state of a process that concerns files.

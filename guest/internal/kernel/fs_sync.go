@@ -34,11 +34,13 @@ func (c *call) startSync(node *vfs.Node, start func(done sim.Timer)) *pendingSyn
 	fs.syncs = append(fs.syncs, s)
 	if c.config.LyingSync {
 		c.SetTimer(s.timer, 0)
+		fs.ReportSync(node)
 		return s
 	}
 	// The start of any sync may evict the pages that an earlier one failed to write.
 	c.files.maps.writeBackFailed()
 	start(s.timer)
+	fs.ReportSync(node)
 	c.files.maps.reloadFailed()
 	return s
 }

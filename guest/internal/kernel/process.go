@@ -29,6 +29,8 @@ type Exec struct {
 	Stdout, Stderr io.Writer
 	// Devices are files outside the disk that can only be written, by absolute path. Each open calls the function.
 	Devices map[string]func() io.Writer
+	// CallSite returns the file and line of the system call in progress, or "". It may be nil.
+	CallSite func() string
 }
 
 // Process is one run of a program.

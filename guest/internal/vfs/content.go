@@ -2,6 +2,7 @@ package vfs
 
 import (
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/internal/fileop"
 	"github.com/seedbed-sim/seedbed/internal/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -49,21 +50,33 @@ func (n *Node) WriteAt(b []byte, off int64, whenFull volume.WhenFull) (int, erro
 	if err == nil {
 		n.noteModified()
 	}
+	if n.Mount.watch != nil {
+		n.reportWrite(off, len(b), count, whenFull, Errno(err))
+	}
 	return count, Errno(err)
 }
 
 // Truncate cuts the file, or extends it with a hole.
-func (n *Node) Truncate(size int64) error {
+func (n *Node) Truncate(size int64) (err error) {
+	if n.Mount.watch != nil {
+		defer n.watchTruncate(size)(&err)
+	}
 	return n.modify(size, func() error { return n.file.Resize(size) })
 }
 
 // Allocate reserves space without changing the size.
-func (n *Node) Allocate(e volume.Extent) error {
+func (n *Node) Allocate(e volume.Extent) (err error) {
+	if n.Mount.watch != nil {
+		defer n.watchExtent(fileop.Allocate, e)(&err)
+	}
 	return n.modify(e.End, func() error { return n.file.Allocate(e) })
 }
 
 // Deallocate turns a range into a hole without changing the size.
-func (n *Node) Deallocate(e volume.Extent) error {
+func (n *Node) Deallocate(e volume.Extent) (err error) {
+	if n.Mount.watch != nil {
+		defer n.watchExtent(fileop.Deallocate, e)(&err)
+	}
 	return n.modify(e.End, func() error { return n.file.Deallocate(e) })
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/internal/fileop"
 	"github.com/seedbed-sim/seedbed/internal/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -28,6 +29,10 @@ type Config struct {
 	Now   func() int64 // nanoseconds since 1970
 	// ProvidedAt is the time of the files that the host provides.
 	ProvidedAt int64
+
+	// For the file events of an observed run.
+	CallSite  func() string // may be nil
+	LyingSync bool
 }
 
 // FS is the file tree of one incarnation of a node.
@@ -45,6 +50,7 @@ type Mount struct {
 
 	fs     *FS
 	volume volume.Volume
+	watch  func(fileop.Event) // nil unless this is the disk of an observed run
 }
 
 // MountKind is the type of a mounted file system.
@@ -73,6 +79,9 @@ func New(disk sim.Disk, c Config) *FS {
 		m.volume = newPlainVolume(disk)
 	default:
 		panic(fmt.Sprintf("files: a %T is not a sim.FileSystem", disk))
+	}
+	if disk, ok := disk.(volume.Watchable); ok {
+		m.watch = disk.Watch(c.LyingSync)
 	}
 	fs.Root = m.newNode(m.volume.Root())
 	if fs.Root.Number == 0 {

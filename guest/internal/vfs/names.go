@@ -8,7 +8,10 @@ import (
 )
 
 // Create makes a file of any type at a place. Of the attributes, it takes Mode, Device and Target.
-func (p Place) Create(a volume.Attributes) (*Node, error) {
+func (p Place) Create(a volume.Attributes) (_ *Node, err error) {
+	if p.Dir.Mount.watch != nil {
+		defer p.watchCreate(a.Mode)(&err)
+	}
 	if err := p.checkFree(a.Mode&linux.S_IFMT == linux.S_IFDIR); err != nil {
 		return nil, err
 	}
@@ -52,7 +55,10 @@ func (p Place) checkFree(directory bool) error {
 }
 
 // Link gives a file another name.
-func (p Place) Link(n *Node) error {
+func (p Place) Link(n *Node) (err error) {
+	if p.Dir.Mount.watch != nil {
+		defer p.watchCreate(n.Mode)(&err)
+	}
 	if err := p.checkFree(false); err != nil {
 		return err
 	}
@@ -69,7 +75,10 @@ func (p Place) Link(n *Node) error {
 }
 
 // Unlink removes a name of a file that is no directory. The file stays usable.
-func (p Place) Unlink() error {
+func (p Place) Unlink() (err error) {
+	if p.Dir.Mount.watch != nil {
+		defer p.watchRemove(false)(&err)
+	}
 	switch {
 	case p.Node == nil:
 		return linux.ENOENT
@@ -82,7 +91,10 @@ func (p Place) Unlink() error {
 }
 
 // Rmdir removes an empty directory.
-func (p Place) Rmdir() error {
+func (p Place) Rmdir() (err error) {
+	if p.Dir.Mount.watch != nil {
+		defer p.watchRemove(true)(&err)
+	}
 	switch {
 	case p.Node == nil:
 		return linux.ENOENT
@@ -112,7 +124,10 @@ const (
 )
 
 // Rename moves a file, or a directory with all that is below it.
-func Rename(from, to Place, mode RenameMode) error {
+func Rename(from, to Place, mode RenameMode) (err error) {
+	if from.Dir.Mount.watch != nil {
+		defer watchRename(from, to, mode)(&err)
+	}
 	if err := checkRename(from, to, mode); err != nil || from.Node == to.Node {
 		return err
 	}

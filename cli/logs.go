@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seedbed-sim/seedbed/internal/logline"
+	"github.com/seedbed-sim/seedbed/internal/runlog"
+)
+
+func (a *app) logsCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "logs SCENARIO --seed N | --plan FILE | TRACE [--node NODES] [--from T] [--to T] [--grep REGEXP] [--level L] [--json]",
+		Short: "Print the merged output of a run's programs.",
+		Long: `Run one seed or plan, or read a trace, and print what the programs wrote, in order, with step, virtual time and node.
+Lines that begin with *** are the simulator's: faults, crashes and the data that they lost, disk errors, and the starts
+and exits of programs. --grep and --level leave those in place, as context; --only-output removes them.
+
+Levels are recognized in the formats of slog, zap, zerolog, logrus, hclog, glog and klog, in brackets such as [ERR], and
+in panics. Colors are removed, and other control characters are escaped. A trace holds at most 128 lines per step and
+1024 bytes per line; a seed or a plan gives the complete output. The exit code does not depend on the run's verdict.`,
+		Example: a.examples(
+			"logs seedbed.yaml --seed 7", "",
+			"logs --plan findings/some-finding.json --level warn", "warnings and errors only",
+			"logs 7.trace --node n1,n2 --from 12s --to 14.5s", "two nodes, for a time",
+			"logs 7.trace --grep 'snapshot|compact' --files", "matching lines and file operations"),
+		ValidArgsFunction: a.completeScenarios,
+	}
+	which := newChoice(c, "print the output of", "this file")
+	nodes := newOption(c, "node", "NODES", "print these nodes only, separated by commas", nodeList)
+	from := newOption(c, "from", "T", "begin at this virtual time, such as 12.5s", virtualTime)
+	to := newOption(c, "to", "T", "end at this virtual time", inclusiveTime)
+	pattern := newOption(c, "grep", "REGEXP", "print only output that matches", expression)
+	level := newOption(c, "level", "L", "print only output of this level or above: debug, info, warn, error, fatal", logline.ParseLevel)
+	files := newFlag(c, "files", "also print each file operation")
+	onlyOutput := newFlag(c, "only-output", "omit the simulator's lines")
+	asJSON := newSwitch(c, "print JSON: one object per line")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		filter := runlog.Filter{Nodes: nodes.value, From: from.value, Files: files.value, Pattern: pattern.value, Level: level.value}
+		if to.given {
+			if filter.To = &to.value; from.value > to.value {
+				return fmt.Errorf("--from %s is after --to %s; swap them", from.text, to.text)
+			}
+		}
+		if err := exclude(c, files.name, onlyOutput.name, "file operations are not output"); err != nil {
+			return err
+		}
+		source, err := a.openSource(which, args)
+		if err != nil {
+			return err
+		}
+		defer source.close()
+		// A workload program runs on one more machine, after the clients.
+		names := source.nodeNames(source.plan.Nodes + source.plan.Clients + 1)
+		for _, name := range nodes.value {
+			if name != names[len(names)-1] {
+				if err := checkNodeName(name, names[:len(names)-1]); err != nil {
+					return err
+				}
+			}
+		}
+		p := newLogPrinter(a.stdout, names, asJSON.value)
+		defer p.flush()
+		return source.readLog(func(e runlog.Entry) {
+			if filter.Accepts(e) && (e.Kind == runlog.Output || !onlyOutput.value) {
+				p.print(e)
+			}
+		})
+	}
+	return c
+}
+
+func nodeList(text string) (names []string, err error) {
+	for name := range strings.SplitSeq(text, ",") {
+		if name, err = nodeName(strings.TrimSpace(name)); err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
+}
+
+// logPrinter prints entries as they come. The application's sink reports write errors.
+type logPrinter struct {
+	out       *bufio.Writer
+	encoder   *json.Encoder // nil for text
+	nameWidth int
+}
+
+func newLogPrinter(w io.Writer, names []string, asJSON bool) *logPrinter {
+	p := &logPrinter{out: bufio.NewWriter(w)}
+	p.nameWidth = len(slices.MaxFunc(names, func(a, b string) int { return len(a) - len(b) }))
+	if asJSON {
+		p.encoder = json.NewEncoder(p.out)
+		p.encoder.SetEscapeHTML(false)
+	}
+	return p
+}
+
+func (p *logPrinter) print(e runlog.Entry) {
+	if p.encoder != nil {
+		_ = p.encoder.Encode(e)
+		return
+	}
+	mark := "***"
+	if e.Kind == runlog.Output {
+		mark = "|" // so that no output can pass for a line of the simulator
+	}
+	fmt.Fprintf(p.out, "%6d %8s  %-*s %s %s\n", e.Step, e.At, p.nameWidth, cmp.Or(e.Node, "-"), mark, e.Text)
+}
+
+func (p *logPrinter) flush() { _ = p.out.Flush() }

@@ -1,0 +1,3 @@
+program: .
+nodes: 2
+args: misbehave
