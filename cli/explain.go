@@ -136,8 +136,8 @@ func (r *runner) explain(value string, asJSON bool) error {
 	}
 	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", result.Scenario, result.Plan.Seed, result.Line())
 	err = report.WriteStory(r.stdout, story)
-	if len(unusual.Lines) > 0 {
-		fmt.Fprintln(r.stdout, unusual)
+	if text := unusual.String(); text != "" {
+		fmt.Fprintln(r.stdout, text)
 	}
 	if err != nil || len(suspects) == 0 {
 		return err

@@ -16,8 +16,9 @@ import (
 
 const (
 	mostSeeds      = 6         // that are tried for passing runs
-	enoughPassing  = 4         // runs to compare with
+	enoughPassing  = 5         // runs to compare with
 	mostStepsSpent = 2_000_000 // on those seeds; the run that exceeds it is the last
+	leastShown     = 3         // Induced fills up to so many lines
 	mostShown      = 6         // lines
 	mostRunes      = 220       // of each
 )
@@ -34,6 +35,8 @@ type UnusualLine struct {
 type Unusual struct {
 	Lines   []UnusualLine `json:"lines"`        // in the order of their first occurrence
 	Passing int           `json:"passing_runs"` // that it was compared with
+	// Induced are the errors that passing runs with faults log too, but the failure's plan without its faults does not.
+	Induced []UnusualLine `json:"induced,omitempty"`
 }
 
 // Baseline knows the errors and warnings of a scenario's passing runs. It runs them when it first needs them, and is safe for
@@ -77,13 +80,20 @@ func (b *Baseline) replayOutput(p nemesis.Plan, o harness.Options, visit func(En
 }
 
 // FindUnusual replays a failure, and returns the errors and warnings whose templates occur in no passing run. The passing runs are
-// the first few seeds, since they have the errors that any fault causes. If too few pass, the failure's plan without faults is added.
+// the failure's plan without faults, and the first few seeds, which have the errors that any fault causes.
 func (b *Baseline) FindUnusual(failed *harness.Result) Unusual {
 	u := Unusual{Lines: b.listTemplates(failed)}
+	var induced []UnusualLine
 	subtract := func(s sample) {
 		if s.passed {
 			u.Passing++
 			u.Lines = slices.DeleteFunc(u.Lines, func(l UnusualLine) bool { return s.templates[l.Template] })
+		}
+	}
+	if calm := failed.Plan; len(u.Lines) > 0 && len(calm.Faults) > 0 {
+		calm.Faults = nil
+		if subtract(b.takeSample(calm)); u.Passing > 0 {
+			induced = slices.Clone(u.Lines)
 		}
 	}
 	needsMore := func() bool { return len(u.Lines) > 0 && u.Passing < enoughPassing }
@@ -92,9 +102,10 @@ func (b *Baseline) FindUnusual(failed *harness.Result) Unusual {
 		steps += s.steps
 		subtract(s)
 	}
-	if calm := failed.Plan; needsMore() && len(calm.Faults) > 0 {
-		calm.Faults = nil
-		subtract(b.takeSample(calm))
+	for _, l := range induced {
+		if l.Level >= logline.Error && !slices.ContainsFunc(u.Lines, func(rare UnusualLine) bool { return rare.Template == l.Template }) {
+			u.Induced = append(u.Induced, l)
+		}
 	}
 	return u
 }
@@ -156,8 +167,19 @@ func (u Unusual) Top(n int) []UnusualLine {
 	return top
 }
 
-// String is a heading and a few lines, or empty.
+// String is a few lines under headings, or empty.
 func (u Unusual) String() string {
+	text := u.describeLines()
+	for i, l := range u.Induced[:min(len(u.Induced), max(leastShown-len(u.Lines), 0))] {
+		if i == 0 {
+			text += "\nfirst errors that the faults cause, also in some passing runs:"
+		}
+		text += "\n  " + l.String()
+	}
+	return strings.TrimPrefix(text, "\n")
+}
+
+func (u Unusual) describeLines() string {
 	if len(u.Lines) == 0 {
 		return ""
 	}
