@@ -182,6 +182,14 @@ func TestAnEndlessComputationIsTheFirstSuspect(t *testing.T) {
 	assert.Regexp(t, `computes without a pause\n    main.spin \(main.go:\d+\) ← main.main \(main.go:22\)$`, stacks.FormatSuspects(suspects))
 }
 
+func TestAnEndlessInitializationNamesItsStack(t *testing.T) {
+	var why string
+	newWaits(t, "spin-early", new([]string)).Run(tenSeconds, harness.Options{Started: func(w *sim.World) {
+		sim.On(w, func(_ *sim.Step, end guest.Ended) { why = end.Why })
+	}})
+	assert.Regexp(t, `in main.spin \(main.go:\d+\) ← main.init.0 \(main.go:107\)$`, why)
+}
+
 func TestTheLeaderThatForgotItsFollower(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it compiles hashicorp/raft")

@@ -171,7 +171,7 @@ func rankGroup(g *Group, p *Program, healthy habits, onPeers bool) (rank, string
 	waited, own := p.Seen.At.Sub(g.Since.At), len(g.Stack.Own()) > 0
 	usual, known := healthy[placeOf(g)]
 	stuck := g.waits() && (waited >= longWait || p.Exit.Deadlocked)
-	piles := g.Count >= pile && g.Count > 2*usual.most && g.Latest.At.Sub(g.Since.At) >= longWait
+	piles := g.Count >= pile && g.Count > 2*usual.most && waited >= longestTimeout && g.Latest.At.Sub(g.Since.At) >= longWait
 	novel := own && healthy != nil && !known && !onPeers
 	const notSeen = "not seen without faults"
 	switch {

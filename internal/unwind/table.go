@@ -43,7 +43,6 @@ const (
 	functionsWord = 13
 	indexWord     = 16
 	textWord      = 22
-	variablesWord = 24
 	bssWord       = 28
 	typesWord     = 37
 	wordsSearched = 48
@@ -86,9 +85,9 @@ func NewTable(data []byte) (*Table, error) {
 		functions: word(functionsWord), index: word(indexWord), count: int(word(indexWord+1)) - 1,
 		text: word(textWord), bss: word(bssWord), bssEnd: word(bssWord + 1), places: map[uint64]place{},
 	}
-	// The field gofunc moves between releases. It is the first after types that points between the functions and the variables.
+	// The field gofunc moves between releases. It is followed by the end of the pclntab, and by a slice with one text section.
 	for i := uint64(typesWord); i < wordsSearched && t.funcdata == 0; i++ {
-		if word(i) > t.functions && word(i) < word(variablesWord) {
+		if word(i) > t.functions && word(i+1) > word(i) && word(i+3) == 1 && word(i+4) == 1 {
 			t.funcdata = word(i)
 		}
 	}

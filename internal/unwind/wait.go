@@ -1,6 +1,7 @@
 package unwind
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -17,8 +18,8 @@ func (p *Process) describeWait(g uint64, frames []physicalFrame, out *Goroutine)
 	}
 	switch {
 	case out.State == "IO wait" && p.Describe != nil:
-		const descriptorField = 16 // poll.FD.Sysfd, after its mutex
-		if at := p.findArguments(frames, "internal/poll.(*FD)."); at != 0 {
+		const descriptorField = 16 // poll.FD.Sysfd, after its mutex; a netFD begins with a poll.FD
+		if at := cmp.Or(p.findArguments(frames, "internal/poll.(*FD)."), p.findArguments(frames, "net.(*netFD).connect")); at != 0 {
 			out.Object = p.Describe(int32(m.read32(m.read64(at) + descriptorField)))
 		}
 	case strings.HasPrefix(out.State, "chan send"), strings.HasPrefix(out.State, "select"):
