@@ -106,18 +106,25 @@ func (s *stream) sentAt(position int64) clock.Time {
 func (s *stream) locate(m *Message, start, end int64) {
 	first := s.sent[passing(s.sent, start)].by
 	m.From, m.To, m.SentAt, m.SentStep = first.From, first.To, first.SentAt, first.SentStep
-	last := first
+	last, failed, received := first, (*Packet)(nil), lastPosition(s.received)
 	for i := sort.Search(len(s.reach), func(i int) bool { return s.reach[i] > start }); i < len(s.segments) && s.segments[i].start() < end; i++ {
-		if p := s.segments[i]; p.end() > start {
-			m.Packets = append(m.Packets, p.Step)
-			if p.Step > last.Step {
-				last = p
-			}
+		p := s.segments[i]
+		if p.end() <= start {
+			continue
+		}
+		m.Packets = append(m.Packets, p.Step)
+		if p.Step > last.Step {
+			last = p
+		}
+		if p.end() > received && (failed == nil || p.Step < failed.Step) {
+			failed = p
 		}
 	}
 	slices.Sort(m.Packets)
 	if i := passing(s.received, end-1); i < len(s.received) && (end <= s.length || m.Kind == Close) {
 		last, m.Arrived = s.received[i].by, true
+	} else if failed != nil { // retransmissions may go on for minutes
+		last = failed
 	}
 	m.At, m.Step = last.At, last.Step
 }

@@ -95,7 +95,7 @@ type Message struct {
 	// Arrived reports whether the receiver's end of the connection got all of it. The program may not have read it.
 	Arrived bool
 	At      clock.Time // of Step
-	Step    uint64     // that delivered its last missing byte; if it never arrived, the step of its last packet
+	Step    uint64     // that delivered its last missing byte; if it never arrived, the step at which it first failed to
 	Packets []uint64   // the steps of all packets that carried a part of it, lost and repeated ones included
 }
 
@@ -184,7 +184,7 @@ func (m *Message) addAttempt(p *Packet, arrived bool) {
 	if len(m.Packets) == 0 || p.SentAt < m.SentAt {
 		m.From, m.To, m.SentAt, m.SentStep = p.From, p.To, p.SentAt, p.SentStep
 	}
-	if !m.Arrived {
+	if len(m.Packets) == 0 || arrived && !m.Arrived {
 		m.Arrived, m.At, m.Step = arrived, p.At, p.Step
 	}
 	m.Packets = append(m.Packets, p.Step)

@@ -138,6 +138,7 @@ func TestConnections(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			traffic := read(t, wiretest.Run{Conversations: []wiretest.Conversation{wiretest.Script(80, c.turns...)}, Prepare: c.prepare})
 			require.Equal(t, c.want, strings.Join(labels(traffic), ", "))
+			require.Less(t, traffic.Messages[len(traffic.Messages)-1].At, clock.Time(10*wiretest.Latency), "a lost message ends with its first attempt")
 			require.Equal(t, c.state, traffic.Connections[0].State)
 			require.Equal(t, "10.0.0.1:80", traffic.Connections[0].ServerAddr.String())
 		})

@@ -504,7 +504,7 @@ class Diagram {
 		for (let i = this.from; i < this.to; i++) {
 			const q = run.place[i], k = kind[i];
 			if (q < 0 || k === K.boot || k === K.crash || k === K.pause || k === K.resume || k === K.drop) continue;
-			if (this.folded(i) && !this.traffic.ending.has(i) && !this.view.told.has(i)) continue;
+			if (this.folded(i) && !this.traffic.ending.get(i)?.some(m => !m.lost) && !this.view.told.has(i)) continue;
 			const lane = run.lane[q];
 			if (lane < this.firstLane || lane >= this.lastLane) continue;
 			const x = this.x(i);
@@ -575,7 +575,9 @@ class Diagram {
 		}
 		for (let s = 0; s < this.spots.n; s++) {
 			const i = this.spots.i[s], k = kind[i];
-			const told = view.told.has(i), rank = i === view.selected ? 0 : told ? 1 : k === K.fact ? 2 : k === K.deliver ? 3 : 4;
+			const decoded = this.traffic?.ending.get(i)?.some(m => m.kind === "request" || m.kind === "response");
+			const told = view.told.has(i), rank = i === view.selected ? 0 : told ? 1 : k === K.fact || decoded ? 2 : k === K.deliver ? 3 : 4;
+			if (this.traffic && rank === 4) continue; // the timers of real programs have no telling names
 			if (k === K.fact || k === K.deliver || k === K.timer) order.push([rank + (told || this.lit(i) ? 0 : 5), s]);
 		}
 		order.sort((a, b) => a[0] - b[0] || a[1] - b[1]);

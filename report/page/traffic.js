@@ -1,5 +1,5 @@
 // The messages that real programs exchanged: requests, responses and connection events, which package wire has reassembled from
-// their packets. A message belongs to the step that delivered its last byte or, if it never arrived, to that of its last packet.
+// their packets. A message belongs to the step that delivered its last byte or, if it never arrived, to that at which it first failed to.
 
 import {el, span, time, grouped, count, shown} from "./text.js";
 
