@@ -3,27 +3,24 @@ package maelstrom
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
+	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// client asks one node, as each of Maelstrom's does, one operation after the other.
+// client is the workload.Transport of one client of the plan.
 type client struct {
+	*sim.Proc
 	cluster *Cluster
-	p       *sim.Proc
-	number  int // from 1
 	name    string
-	node    string
+	node    string // that it asked last
 	asked   int64  // requests, so far
-	told    string // by the node's latest answer that was no good one
-	served  bool   // since all faults are over
-	goal    string // of the probe that it is running
-	values  int    // that newValue has returned
-
-	offsets map[string]int64 // of logs: where to read on
+	told    string // by the node, in reply to the latest request
+	// lacking is the latest kind of request that has not succeeded, and refusal the reply to it.
+	lacking, refusal string
 }
 
 // Call is an operation of the history, in the words of Jepsen's histories. Key and Value are JSON.
@@ -55,121 +52,124 @@ func (r Reply) String() string {
 	return r.Value
 }
 
-// patience is how long a client waits for an answer, recovery how long after the last fault nodes may take to agree, and pause how long
-// it waits after an error. The former two are Maelstrom's.
+// patience is how long a client waits for an answer, and recovery how long after the last write nodes may take to agree. Both are
+// Maelstrom's.
 const (
 	patience = 5 * time.Second
 	recovery = 10 * time.Second
-	pause    = 100 * time.Millisecond
 )
 
+// addClients starts the workload. As in Maelstrom, each client stays with one node, and retries nothing.
 func (c *Cluster) addClients() {
-	c.clients = make([]*client, c.run.Plan.Clients)
-	for i := range c.clients {
-		c.clients[i] = &client{
-			cluster: c, number: i + 1, name: fmt.Sprintf("c%d", i+1), node: c.nodes[i%len(c.nodes)],
-			told: "nothing", offsets: map[string]int64{},
-		}
+	r := c.run
+	for i := range r.Plan.Clients {
+		c.clients = append(c.clients, &client{cluster: c, name: fmt.Sprintf("c%d", i+1), node: c.nodes[i%len(c.nodes)], told: "nothing"})
 		c.ids[c.clients[i].name] = sim.NodeID(len(c.nodes) + i + 1)
 	}
-	c.run.AddClients(func(number int, ops []nemesis.Op) sim.Node {
-		return sim.Spawn(func(p *sim.Proc) {
-			client := c.clients[number-1]
-			client.p = p
-			client.awaitSetup()
-			for _, op := range c.run.Due(p, ops) {
-				client.runOperation(op, false)
-			}
-			client.runFinalOperations()
-		})
-	})
-}
-
-// runFinalOperations waits until the faults are over, runs the probes, and does the last operations, each until it succeeds.
-func (c *client) runFinalOperations() {
-	w := c.cluster.workload
-	c.p.Sleep(c.cluster.run.Plan.Duration - c.p.Elapsed())
-	c.runProbes()
-	if w.eventual {
-		c.awaitConvergence()
+	config := workload.Config{
+		Workloads: workload.Selection{c.profile.selectWorkload(c.test.Consistency)}, Servers: r.Servers, Healthy: r.Core,
+		Sticky: true, BatchLogs: true, Show: c.showCall,
+		Connect: func(p *sim.Proc, number int) workload.Transport {
+			one := c.clients[number-1]
+			one.Proc = p
+			one.awaitSetup()
+			return one
+		},
+		Malformed: func(request *workload.Request, err error) {
+			c.spoken.Violatef("the reply to %v %v", c.showCall(request, false), err)
+		},
 	}
-	for _, op := range w.last {
-		for {
-			if op.Value != "" {
-				op.Value = c.newValue()
-			}
-			if c.runOperation(op, true) {
-				break
-			}
-			c.p.Sleep(pause)
+	if c.profile.level == eventual {
+		config.Settle = recovery
+		level := &config.Workloads[0].Levels[0]
+		check := level.Check
+		level.Check = func(h *workload.History) checkers.Result { // its detail names the nodes that were asked, counting from 1
+			result := check(h)
+			result.Detail = r.Scenario.Rename(r.Plan, result.Detail)
+			return result
 		}
 	}
-	c.served = true
+	c.workload = workload.Start(r, config)
 }
 
-// runOperation does one operation, and reports whether it succeeded.
-func (c *client) runOperation(op nemesis.Op, final bool) bool {
-	w := c.cluster.workload
-	if w.name == "kafka" {
-		return c.useLogs(op)
+func (c *Cluster) showCall(r *workload.Request, final bool) any {
+	m := c.profile.messages[r.Kind]
+	call := Call{F: m.name, Value: "null", Final: final}
+	if m.encode != nil {
+		_, value := m.encode(r)
+		call.Value = string(encode(value))
 	}
-	k := &w.kinds[slices.IndexFunc(w.kinds, func(k kind) bool { return k.Kind == op.Kind })]
-	a := k.ask(op)
-	call := Call{F: op.Kind, Value: string(encode(a.value)), Final: final}
-	if k.Key {
-		call.Key = string(encode(parseNumber(op.Key)))
+	if m.keyed {
+		call.Key = r.Key
 	}
-	_, ok := c.recordCall(call, k, a.fields)
-	if ok && op.Kind == "txn" && hasWrites(op.Arg) {
-		c.cluster.succeeded[writingTxn] = true
-	}
-	return ok
+	return call
 }
 
-// recordCall does one operation of the history.
-func (c *client) recordCall(call Call, k *kind, fields map[string]any) (answer string, ok bool) {
-	o := c.p.Op(call)
-	body, h := c.sendRequest(call.F, fields)
-	if !call.Final {
-		c.cluster.lastReturn = time.Duration(c.cluster.run.World.Now())
+// Attempt implements workload.Transport.
+func (c *client) Attempt(node sim.NodeID, _ *workload.Operation, r *workload.Request) workload.Reply {
+	m := c.cluster.profile.messages[r.Kind]
+	var fields map[string]any
+	if m.encode != nil {
+		fields, _ = m.encode(r)
 	}
+	c.node = c.cluster.nodes[node-1]
+	body, h := c.sendRequest(m.name, fields)
+	reply := c.interpretReply(m, r, body, h)
+	refusal := c.describeReply()
+	switch shown, _ := reply.Shown.(Reply); {
+	case m.name == "txn" && reply.Outcome != sim.OK:
+		c.lacking, c.refusal = "txn that writes", refusal // as the probe does
+	case reply.Outcome != sim.OK || shown.Code != 0:
+		c.lacking, c.refusal = m.name, refusal
+	case m.name == "poll" && len(reply.Result.Records) == 0:
+		c.lacking, c.refusal = "poll that returns a record", refusal
+	case strings.HasPrefix(c.lacking, m.name):
+		c.lacking = ""
+	}
+	return reply
+}
+
+func (c *client) describeReply() string {
+	return fmt.Sprintf("the last reply from %s to %s was %s", c.node, c.name, c.told)
+}
+
+func (c *client) interpretReply(m *rpc, r *workload.Request, body object, h header) workload.Reply {
+	wrong := ""
 	switch {
 	case body == nil:
-		o.Info()
-	case h.Type == call.F+"_ok":
-		if wrong := k.checkAnswer(body); wrong != "" {
-			c.reportBadReply(call.F, wrong, body)
+	case h.Type == m.name+"_ok":
+		if wrong = m.checkAnswer(body); wrong != "" {
+			break
 		}
-		value := body[k.answer]
-		c.cluster.succeeded[call.F] = true
-		o.OK(Reply{Value: string(value)})
-		return string(value), true
+		reply, fits := workload.Reply{Outcome: sim.OK, Shown: Reply{Value: string(body[m.answer])}}, true
+		if m.decode != nil {
+			reply.Result, fits = m.decode(r, body[m.answer])
+		}
+		if fits {
+			return reply
+		}
+		wrong = fmt.Sprintf("whose %s does not fit the request %v", m.answer, c.cluster.showCall(r, false))
 	case h.Type != "error":
-		c.reportBadReply(call.F, fmt.Sprintf("of type %q, and not %s_ok", h.Type, call.F), body)
-		o.Info()
-	case k.finds && (h.Code == noSuchKey || h.Code == anotherValue):
-		o.OK(Reply{Code: h.Code})
-		return "", true
+		wrong = fmt.Sprintf("of type %q, and not %s_ok", h.Type, m.name)
+	case m.finds != nil && (h.Code == noSuchKey || h.Code == anotherValue && m.name == "cas"):
+		return workload.Reply{Outcome: sim.OK, Result: m.finds(h.Code), Shown: Reply{Code: h.Code}}
 	case isDefinite(h.Code):
-		o.Fail()
-	default:
-		o.Info()
+		return workload.Reply{Outcome: sim.Fail}
 	}
-	return "", false
-}
-
-func (c *client) reportBadReply(asked, how string, body object) {
-	c.p.Emit(Mistake{fmt.Sprintf("%s replied to %s with a message %s: %s", c.node, asked, how, excerpt(string(encode(body))))})
+	if wrong != "" {
+		c.Emit(Mistake{fmt.Sprintf("%s replied to %s with a message %s: %s", c.node, m.name, wrong, excerpt(string(encode(body))))})
+	}
+	return workload.Reply{Outcome: sim.Info}
 }
 
 // sendRequest sends one, and returns the answer; nil if none came in time.
 func (c *client) sendRequest(kind string, fields map[string]any) (object, header) {
 	c.asked++
-	c.p.Send(c.cluster.ids[c.node], &Message{From: c.name, To: c.node, Body: encodeRequest(kind, c.asked, fields)})
+	c.Send(c.cluster.ids[c.node], &Message{From: c.name, To: c.node, Body: encodeRequest(kind, c.asked, fields)})
 	told := "nothing"
 	defer func() { c.told = told }()
-	for until := c.p.Elapsed() + patience; c.p.Elapsed() < until; {
-		mail, came := c.p.Recv(until - c.p.Elapsed())
+	for until := c.Elapsed() + patience; c.Elapsed() < until; {
+		mail, came := c.Recv(until - c.Elapsed())
 		m, ok := mail.Msg.(*Message)
 		if !came || !ok {
 			continue
@@ -188,15 +188,6 @@ func (c *client) sendRequest(kind string, fields map[string]any) (object, header
 	return nil, header{}
 }
 
-func (c *Cluster) countServed() (progress uint64, done bool) {
-	for _, one := range c.clients {
-		if one.served {
-			progress++
-		}
-	}
-	return progress + uint64(len(c.succeeded)), progress == uint64(len(c.clients))
-}
-
 // describeWait says who is not served, and why.
 func (c *Cluster) describeWait() string {
 	for _, one := range c.consoles {
@@ -206,14 +197,13 @@ func (c *Cluster) describeWait() string {
 				one.name, kind, one.name, greeter, kind, one.greeted+1)
 		}
 	}
-	for _, one := range c.clients {
-		switch {
-		case one.goal != "":
-			return fmt.Sprintf("no %s has succeeded on any node, even without faults: the last reply from %s to %s was %s",
-				one.goal, one.node, one.name, one.told)
-		case !one.served:
-			return fmt.Sprintf("%s is not served: the last reply from %s was %s", one.name, one.node, one.told)
-		}
+	number, request, _ := c.workload.Unserved()
+	if number == 0 {
+		return ""
 	}
-	return ""
+	one := c.clients[number-1]
+	if one.lacking != "" && c.workload.Probing(number) {
+		return fmt.Sprintf("no %s has succeeded on any node, even without faults: %s", one.lacking, one.refusal)
+	}
+	return fmt.Sprintf("%s is not served: %s; it retries %s", one.name, one.describeReply(), request)
 }

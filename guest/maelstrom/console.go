@@ -37,7 +37,7 @@ func (c *Cluster) Console(node int) func() guest.Console {
 
 // greetings are the types of the requests that a node gets before all others.
 func (c *Cluster) greetings() []string {
-	if c.workload.topology {
+	if c.profile.topology {
 		return []string{"init", "topology"}
 	}
 	return []string{"init"}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/guest/maelstrom"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -85,6 +86,7 @@ func TestEachKindOfOperationMustSucceed(t *testing.T) {
 		{"pn-counter", "refuses add", "add"},
 		{"lin-kv", "refuses write", "write"},
 		{"lin-kv", "refuses cas", "cas"},
+		{"lin-kv", "never swaps", "cas"},
 		{"txn-list-append", "refuses txn", "txn that writes"},
 		{"txn-rw-register", "refuses txn", "txn that writes"},
 		{"kafka", "refuses send", "send"},
@@ -112,6 +114,8 @@ func TestAnswersMustFitMaelstromsSchemas(t *testing.T) {
 		{"broadcast", "extra in topology", `replied to topology with a message that has the field "node"`},
 		{"echo", "null id", "whose msg_id is not an integer"},
 		{"g-counter", "null value", "whose value is not an integer"},
+		{"txn-list-append", "no steps", "whose txn does not fit the request txn [["},
+		{"unique-ids", "null value", "the reply to generate has no id"},
 		{"echo", "untagged", `with the field "Body", but Maelstrom allows only src, dest, body and id`},
 		{"echo", "forges", `whose src is "n9", which does not exist (the nodes are n0, n1, n2)`},
 	} {
@@ -152,6 +156,15 @@ func TestOutputUsesMaelstromsNodeIDs(t *testing.T) {
 	assert.Contains(t, text, "n1 fact n1 printed a message", "text that has the id already is not renamed again")
 	assert.Contains(t, text, "Partition{n0|n1|n2}")
 	assert.NotContains(t, text, "n3")
+}
+
+func TestLostElementsNameTheRightNodes(t *testing.T) {
+	s := cluster(t, "broadcast", "hasty")
+	p := shortPlan(s, 1, 0, true)
+	p.Ops = []nemesis.Op{{Client: 3, Kind: "broadcast", Value: "v7"}}
+	r := s.Run(p, harness.Options{})
+	assert.Regexp(t, `c3's add 7 at n2 .* at n0 `, r.Detail)
+	assert.Equal(t, maelstrom.Call{F: "broadcast", Value: "7"}, r.Ops[0].Input)
 }
 
 func TestGivenNamesAreKept(t *testing.T) {

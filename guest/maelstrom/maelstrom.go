@@ -1,6 +1,7 @@
 // Package maelstrom runs programs that speak the protocol of Maelstrom (github.com/jepsen-io/maelstrom, doc/protocol.md): a line of
-// JSON on standard output is a message to another node, and messages come as lines on standard input. It has Maelstrom's clients,
-// which it calls workloads, and its services. Package guest/world uses it for worlds with the field maelstrom.
+// JSON on standard output is a message to another node, and messages come as lines on standard input. It has Maelstrom's
+// services, and is a transport for the workloads of internal/workload.
+// Package guest/world uses it for worlds with the field maelstrom.
 //
 // Begin with [Test], whose Space is what may happen, whose Cluster adds what a run needs, and whose Judge says what came of it.
 package maelstrom
@@ -15,6 +16,8 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -31,53 +34,33 @@ type Test struct {
 
 // Check says what is wrong with a test.
 func (t Test) Check() error {
-	w := t.workload()
-	if w == nil {
-		var names []string
-		for _, w := range workloads {
-			names = append(names, w.name)
-		}
-		return fmt.Errorf("unknown workload %q; the choices are: %s", t.Workload, strings.Join(names, ", "))
+	p := t.profile()
+	if p == nil {
+		return fmt.Errorf("unknown workload %q; the choices are: %s", t.Workload, collect.Join(profiles, ", ", func(p *profile) string { return p.name }))
 	}
-	if _, err := t.isolationLevel(); err != nil {
-		return err
+	levels := collect.Map(workload.ListAppend.Levels, func(l workload.Level) string { return l.Name })
+	if slices.Reverse(levels); t.Consistency != "" && !slices.Contains(levels, t.Consistency) {
+		return fmt.Errorf("unknown consistency %q; the choices are: %s", t.Consistency, strings.Join(levels, ", "))
 	}
 	if _, err := t.requiredAvailability(); err != nil {
 		return err
 	}
-	if t.Consistency != "" && !strings.HasPrefix(w.name, "txn-") {
-		return fmt.Errorf("consistency applies only to transactions, and %s has none", w.name)
+	if t.Consistency != "" && !p.hasTransactions() {
+		return fmt.Errorf("consistency applies only to transactions, and %s has none", p.name)
 	}
 	return nil
 }
 
-func (t Test) workload() *workload {
-	i := slices.IndexFunc(workloads, func(w *workload) bool { return w.name == t.Workload })
-	if i < 0 {
-		return nil
+func (t Test) profile() *profile {
+	if i := slices.IndexFunc(profiles, func(p *profile) bool { return p.name == t.Workload }); i >= 0 {
+		return profiles[i]
 	}
-	return workloads[i]
-}
-
-// isolationLevel is what Consistency names.
-func (t Test) isolationLevel() (checkers.Level, error) {
-	if t.Consistency == "" {
-		return checkers.StrictSerializable, nil
-	}
-	var names []string
-	for l := checkers.ReadUncommitted; l <= checkers.StrictSerializable; l++ {
-		name := strings.ReplaceAll(l.String(), " ", "-")
-		if name == t.Consistency {
-			return l, nil
-		}
-		names = append(names, name)
-	}
-	return 0, fmt.Errorf("unknown consistency %q; the choices are: %s", t.Consistency, strings.Join(names, ", "))
+	return nil
 }
 
 // Space bends a space to what Maelstrom does: its only faults are partitions, and its network loses and repeats no message.
 func (t Test) Space(s nemesis.Space) nemesis.Space {
-	w := t.workload()
+	p := t.profile()
 	s.Links = []nemesis.Range[netsim.Link]{{
 		Min: netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: 100 * time.Microsecond, Max: 2 * time.Millisecond}},
 		Max: netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: time.Millisecond, Max: 20 * time.Millisecond}},
@@ -86,11 +69,11 @@ func (t Test) Space(s nemesis.Space) nemesis.Space {
 	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(k nemesis.FaultKind) bool { return !slices.Contains(partitions, k.Kind) })
 	s.Storms = nemesis.Range[int]{Max: 4} // operations that meet show more than those that do not
 	s.Budget = nemesis.Budget{}
-	clients := s.Nodes.Min * w.clients
+	clients := s.Nodes.Min * p.clients
 	s.Clients = nemesis.Range[int]{Min: clients, Max: clients}
 	s.Calm = max(s.Calm, time.Second) // nodes are initialised
 	s.OpKinds, s.Keys = nil, nil
-	for _, k := range w.kinds {
+	for _, k := range p.selectWorkload("").Offered {
 		s.OpKinds = append(s.OpKinds, k.OpKind)
 		if k.Key {
 			s.Keys = keys
@@ -110,7 +93,9 @@ func onlyPartitions(p nemesis.Plan) bool {
 // Cluster is that of a run.
 type Cluster struct {
 	run      *harness.Run
-	workload *workload
+	test     Test
+	profile  *profile
+	workload *workload.Clients
 	nodes    []string
 	ids      map[string]sim.NodeID // of nodes, clients and services
 	consoles []*console            // the latest of each node
@@ -121,8 +106,6 @@ type Cluster struct {
 	coordinator sim.NodeID         // the last machine that Build adds
 	initialised bool               // every node has answered init, or has had the time to
 	started     bool               // the setup is complete
-	succeeded   map[string]bool    // by the type of a request, or the goal of a probe
-	lastReturn  time.Duration      // when the latest operation ended, final ones aside
 }
 
 func (c *Cluster) isNode(name string) bool {
@@ -148,8 +131,8 @@ func (m Mistake) String() string { return m.What }
 // Cluster is that of a run whose nodes have these names. Their programs need its consoles.
 func (t Test) Cluster(r *harness.Run, nodes []string) *Cluster {
 	c := &Cluster{
-		run: r, workload: t.workload(), nodes: nodes, consoles: make([]*console, len(nodes)), said: make([]string, len(nodes)),
-		ids: map[string]sim.NodeID{}, succeeded: map[string]bool{},
+		run: r, test: t, profile: t.profile(), nodes: nodes, consoles: make([]*console, len(nodes)), said: make([]string, len(nodes)),
+		ids: map[string]sim.NodeID{},
 	}
 	for i, name := range nodes {
 		c.ids[name] = sim.NodeID(i + 1)
@@ -157,7 +140,8 @@ func (t Test) Cluster(r *harness.Run, nodes []string) *Cluster {
 	return c
 }
 
-// Build adds clients and services to the run, which has its nodes, and returns the wait until clients are served.
+// Build adds clients and services to the run, which has its nodes, and returns the wait until clients are served. It sets the run's
+// State, for Judge.
 func (c *Cluster) Build() harness.Progress {
 	r := c.run
 	c.spoken = r.Checks.Always("nodes speak Maelstrom's protocol")
@@ -168,6 +152,7 @@ func (c *Cluster) Build() harness.Progress {
 	})
 	c.watchEnds()
 	c.addClients()
+	r.State = c
 	for _, s := range services {
 		c.ids[s.name] = r.AddBystander(func(sim.NodeID) sim.Node {
 			return sim.Spawn(func(p *sim.Proc) { c.runService(p, s.name, s.start(p.Rand())) })
@@ -175,7 +160,18 @@ func (c *Cluster) Build() harness.Progress {
 	}
 	c.coordinator = r.AddBystander(func(sim.NodeID) sim.Node { return sim.Spawn(c.coordinateSetup) })
 	r.World.At(0, c.bootAll)
-	return harness.Progress{Await: c.countServed, Waiting: c.describeWait}
+	return harness.Progress{Await: c.workload.Await, Waiting: c.describeWait}
+}
+
+// Judge checks the history of a run.
+func (t Test) Judge(r *harness.Run) {
+	if t.Availability == "" && t.Workload == "echo" && onlyPartitions(r.Plan) {
+		t.Availability = "total" // an echo needs no other node, so each request must be answered
+	}
+	if t.Availability != "" {
+		r.Checks.Add("nodes are available", t.judgeAvailability(r.World.History()))
+	}
+	r.State.(*Cluster).workload.Judge()
 }
 
 // Hear takes what a node has printed on standard error.

@@ -75,12 +75,13 @@ func TestRightNodesAreNotAccused(t *testing.T) {
 func TestWrongNodesAreFound(t *testing.T) {
 	const seeds = 30
 	for _, test := range []struct{ workload, mistake, property, detail string }{
-		{"broadcast", "hasty", "broadcast keeps its promise", "which no later read contains"},
+		{"broadcast", "hasty", "broadcast keeps its promise", "was acknowledged, but the final read"},
 		{"echo", "deaf", "echo keeps its promise", `but received "what?"`},
 		{"g-counter", "early", "g-counter keeps its promise", "is not a possible total"},
-		{"g-set", "hasty", "g-set keeps its promise", "which no later read contains"},
+		{"g-set", "hasty", "g-set keeps its promise", "was acknowledged, but the final read"},
 		{"kafka", "torn", "kafka keeps its promise", "lost write"},
 		{"lin-kv", "stale", "lin-kv keeps its promise", "which no linearization allows"},
+		{"lin-kv", "wrong code", "lin-kv keeps its promise", "absent"},
 		{"txn-list-append", "torn", "txn-list-append keeps its promise", "G"},
 		{"txn-rw-register", "torn", "txn-rw-register keeps its promise", "G"},
 		{"unique-ids", "alike", "unique-ids keeps its promise", "which c"},

@@ -62,7 +62,7 @@ func isRecordMap(v json.RawMessage) bool {
 }
 
 // checkAnswer returns what is wrong with the body of a successful answer, as a clause about the message; "" if nothing is.
-func (k *kind) checkAnswer(body object) string {
+func (k *rpc) checkAnswer(body object) string {
 	allowed := []string{"type", "in_reply_to", "msg_id"}
 	if k.answer != "" {
 		allowed = append(allowed, k.answer)

@@ -51,7 +51,7 @@ type setupComplete struct{}
 func (c *Cluster) coordinateSetup(p *sim.Proc) {
 	c.awaitGreetings(p, 1)
 	c.initialised = true
-	if c.workload.topology {
+	if c.profile.topology {
 		for _, node := range c.nodes {
 			p.Send(c.ids[node], c.greeting(node, 1))
 		}
@@ -86,7 +86,7 @@ func (c *Cluster) relayMessage(p *sim.Proc, timeout time.Duration) {
 // awaitSetup has a client wait until the coordinator lets it begin.
 func (c *client) awaitSetup() {
 	for !c.cluster.started {
-		c.p.Recv(sim.Forever)
+		c.Recv(sim.Forever)
 	}
 }
 
@@ -94,7 +94,7 @@ func (c *client) awaitSetup() {
 // faults. Maelstrom has no faults during setup, and applies partitions by src, so it never drops a message from a client.
 func (c *Cluster) routeMessage(m *Message) sim.NodeID {
 	plan := &c.run.Plan
-	arrival := time.Duration(c.run.World.Now()) + plan.Link.Slowest() + pause // a busy node sends late
+	arrival := time.Duration(c.run.World.Now()) + plan.Link.Slowest() + 100*time.Millisecond // a busy node sends late
 	exposed := c.isNode(m.To) && len(plan.Faults) > 0 && plan.Faults[0].At <= arrival
 	if exposed && (!c.started || !c.isNode(m.From)) {
 		return c.coordinator

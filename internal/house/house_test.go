@@ -88,7 +88,7 @@ var rules = []rule{
 	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                                                                                                                            // which only its tests import
 	{pkg: "guest", ours: "internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
-	{pkg: "guest/maelstrom", ours: "checkers guest harness histories nemesis netsim sim"},
+	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
 	{pkg: "guest/world", ours: "internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},

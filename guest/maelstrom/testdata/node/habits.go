@@ -47,6 +47,8 @@ func habit(m message, serve func(message) object) bool {
 		emit(message{"n9", m.Src, m.Body})
 	case mistake == "untagged" && fromClient:
 		emit(object{"Src": me, "Dest": m.Src, "Body": m.Body})
+	case mistake == "never swaps" && kind == "cas":
+		reply(m, failure(22))
 	case refuses && refused == kind && (kind != "txn" || writes(m)):
 		reply(m, failure(11))
 	case fromClient || mistake == "extra in topology" && kind == "topology":
@@ -76,6 +78,12 @@ func distort(m message, answer object) object {
 		answer["msg_id"] = nil
 	case mistake == "null value" && answer["value"] != nil:
 		answer["value"] = nil
+	case mistake == "null value" && answer["id"] != nil:
+		answer["id"] = nil
+	case mistake == "no steps":
+		answer["txn"] = []any{}
+	case mistake == "wrong code" && answer["code"] == 22.0:
+		answer["code"] = 20
 	case mistake == "empty polls" && answer["msgs"] != nil:
 		answer["msgs"] = object{}
 	}
