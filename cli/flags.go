@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -89,7 +90,8 @@ func newChoice(c *cobra.Command, does, file string) *choice {
 
 // check refuses to be told twice which run is meant.
 func (w *choice) check() error {
-	return cmp.Or(exclude(w.command, "seed", "plan", "a plan includes its seed"), exclude(w.command, "nodes", "plan", "a plan fixes the number of nodes"))
+	return cmp.Or(exclude(w.command, "seed", "plan", "a plan includes its seed"), exclude(w.command, "nodes", "plan", "a plan fixes the number of nodes"),
+		exclude(w.command, "against", "plan", "a plan includes its revision"))
 }
 
 // named reads the name of one of a list; the error says what there are.
@@ -104,18 +106,30 @@ func named[T any](what string, list []T, name func(T) string) func(text string) 
 	}
 }
 
-// newNodes adds --nodes to a command that draws plans. sized puts what it says behind the names of scenarios.
+// newNodes adds --nodes and --against to a command that draws plans. sized puts what they say behind the names of scenarios.
 func newNodes(c *cobra.Command) (sized func(names []string) []string) {
 	o := newOption(c, "nodes", "N", "use a cluster of N nodes for every seed; the same as NAME@N", number(1, nemesis.MaxNodes))
+	against := newOption(c, "against", "REV", "upgrade a cluster spec's programs from this git revision to the working tree", revision)
 	return func(names []string) []string {
 		list := slices.Clone(names)
 		for i := range list {
+			if against.given {
+				list[i] += "@against=" + against.value
+			}
 			if o.given {
 				list[i] += "@" + o.text
 			}
 		}
 		return list
 	}
+}
+
+// revision escapes the character that separates variants in a scenario's name.
+func revision(text string) (string, error) {
+	if text == "" {
+		return "", errors.New("the revision is empty; name a branch, a tag or a commit, such as HEAD")
+	}
+	return strings.ReplaceAll(text, "@", "%40"), nil
 }
 
 // seedSet reads seeds. Of the error it keeps what was wrong, since which text was is plain here.

@@ -174,6 +174,10 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 		return r.list[i].applyVariants(names)
 	}
 	if r.open != nil && IsFile(base) {
+		if i := slices.IndexFunc(names, isAgainst); i >= 0 { // it decides what is compiled
+			base += "@" + names[i]
+			names = slices.Delete(names, i, i+1)
+		}
 		s := r.files[base]
 		if s == nil {
 			var err error
@@ -188,7 +192,8 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 	return nil, fmt.Errorf("unknown scenario %q: choose from %s", base, cmp.Or(known, "none"))
 }
 
-// OpenFiles has names that end in .yaml or .yml, in any case, be those of files, which open makes scenarios of.
+// OpenFiles has names that end in .yaml or .yml, in any case, be those of files, which open makes scenarios of. If the
+// name has the variant against=REV, open gets FILE@against=REV.
 func (r *Registry) OpenFiles(open func(file string) (*Scenario, error)) {
 	r.open, r.files = open, map[string]*Scenario{}
 }

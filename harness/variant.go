@@ -93,6 +93,8 @@ func (s *Scenario) applyVariant(name string) (*Scenario, error) {
 		if err := resize(&other.Space, value); err != nil {
 			return nil, fmt.Errorf("%s: %w", other.Name, err)
 		}
+	case isAgainst(name):
+		return nil, fmt.Errorf("%s: only a cluster spec can be tested against a revision, and against only one", other.Name)
 	case mix == nil:
 		return nil, fmt.Errorf("unknown variant %q of %s: %s", name, s.Name, variantHelp)
 	case !s.Space.Swarm:
@@ -102,6 +104,9 @@ func (s *Scenario) applyVariant(name string) (*Scenario, error) {
 	}
 	return &other, nil
 }
+
+// isAgainst recognises the variant that names a git revision to upgrade from.
+func isAgainst(variant string) bool { return strings.HasPrefix(variant, "against=") }
 
 // applyVariants applies all of a name's variants, in turn.
 func (s *Scenario) applyVariants(names []string) (*Scenario, error) {

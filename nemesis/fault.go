@@ -80,4 +80,5 @@ const (
 	TellCut                   // likewise, and before others, because the fault keeps nodes from each other
 	TellSteps                 // not at all, because what it does are steps of their own, such as crashes
 	TellDamage                // with the next crash of its node, which does more harm by the fault
+	TellAction                // as a deed of an operator, which may concern all nodes for the rest of the run
 )

@@ -43,6 +43,7 @@ func (s *story) circumstances() {
 			end.first.told = true
 		}
 	}
+	s.tellActions()
 	faults := 0
 	for _, cuts := range []bool{true, false} { // those that keep nodes from each other come first
 		if !cuts && followed {
@@ -63,6 +64,21 @@ func (s *story) circumstances() {
 		if t.Kind == sim.KindFault && t.N < begin && s.struck(t.Text) && nemesis.TellingOf(t.Text) == nemesis.TellCut && s.felt(t) {
 			t.told = true
 			return
+		}
+	}
+}
+
+// mostActions is how many upgrades and actions of operators a story tells, outcomes included.
+const mostActions = 8
+
+// tellActions chooses the latest upgrades and actions of operators. Their effects last, so that even early ones may matter.
+func (s *story) tellActions() {
+	told := 0
+	for _, t := range slices.Backward(s.steps) {
+		if t.Kind == sim.KindFault && t.N < s.end && told < mostActions &&
+			nemesis.TellingOf(t.Text) == nemesis.TellAction && !trace.ParseFault(t.Text).Moot {
+			t.told = true
+			told++
 		}
 	}
 }
@@ -265,6 +281,13 @@ func (s *story) describeSteps(all []*telling) clause {
 	t := all[0]
 	c := clause{step: t.N, at: t.At, subject: s.name(t.actor()), predicate: s.predicate(all), stative: t.stative}
 	if t.Kind == sim.KindFault {
+		if nemesis.TellingOf(t.Text) == nemesis.TellAction {
+			c.subject, c.predicate = "", t.Text+"." // its outcome
+			if strings.HasSuffix(t.Text, "}") {
+				c.predicate = t.Text + " begins."
+			}
+			return c
+		}
 		c.subject, c.stative = t.Text, true
 		if strings.Contains(t.Text, " ") { // a list of faults with parameters would be hard to read
 			c.subject, c.predicate = "", t.Text+" "+c.predicate

@@ -32,6 +32,9 @@ func (w *World) Check() error {
 	if err := cmp.Or(w.checkGroups(), w.checkSettings()); err != nil {
 		return err
 	}
+	if err := w.checkOperators(); err != nil { // it needs valid groups
+		return err
+	}
 	if w.Workload.Program == "" && len(w.Workload.Args)+len(w.Workload.Env) > 0 {
 		return w.errorAt("workload.program", "missing; for example: program: ./workload")
 	}

@@ -56,6 +56,7 @@ func worldForm() *form {
 		optional("recovery", "How long the cluster may take to serve clients after the last fault. Default: 1m.", durationForm("2m")),
 		optional("groups", "Groups of nodes with programs of their own, in place of nodes.", groupsForm()),
 		optional("settings", "Values drawn per seed, each from a list or a range. {NAME} is the value.", settingsForm()),
+		optional("operators", "Actions that plans perform on nodes, such as joins and snapshots.", operatorsForm()),
 	}, lifecycleFields())}
 }
 

@@ -238,7 +238,7 @@ func (w *World) isPlain() bool {
 
 // changesPerRun reports whether the plan decides what nodes run, or when.
 func (w *World) changesPerRun() bool {
-	return len(w.Settings) > 0 || slices.ContainsFunc(w.groups, func(g *Group) bool {
+	return len(w.Settings)+len(w.Operators) > 0 || slices.ContainsFunc(w.groups, func(g *Group) bool {
 		return len(g.After)+len(g.spares) > 0 || w.countVersions(g) > 1
 	})
 }
@@ -259,10 +259,13 @@ func (w *World) nodeNames() func(p nemesis.Plan) map[sim.NodeID]string {
 	if w.Maelstrom.Workload != "" || w.isPlain() {
 		return w.maelstromNames()
 	}
-	return func(nemesis.Plan) map[sim.NodeID]string {
+	return func(p nemesis.Plan) map[sim.NodeID]string {
 		byID := map[sim.NodeID]string{}
 		for i, n := range w.Nodes {
 			byID[sim.NodeID(i+1)] = n.Name
+		}
+		if len(w.Operators) > 0 {
+			w.nameOperators(p, byID)
 		}
 		return byID
 	}
@@ -277,9 +280,9 @@ func (w *World) describe() string {
 }
 
 // plannedKinds are not drawn one by one, but from a spec's versions and operators.
-var plannedKinds = []string{upgradeKind}
+var plannedKinds = []string{upgradeKind, operateKind}
 
-// faultSpace is the space of all plans: the world's faults, as each group changes them, with settings and upgrades.
+// faultSpace is the space of all plans: the world's faults, as each group changes them, with upgrades, actions and settings.
 func (w *World) faultSpace() nemesis.Space {
 	w = w.resolve()
 	s := w.commonFaultSpace()
@@ -306,6 +309,7 @@ func (w *World) faultSpace() nemesis.Space {
 	}
 	s.Extend = func(p *nemesis.Plan, d *nemesis.Drawing) {
 		w.drawUpgrades(p, d)
+		w.drawActions(p, d)
 		w.drawSettings(p, d)
 	}
 	return s
@@ -334,5 +338,5 @@ func (w *World) checkPlan(p nemesis.Plan) error {
 	if p.Nodes != len(w.Nodes) {
 		return fmt.Errorf("nodes: %d, but the spec has %d", p.Nodes, len(w.Nodes))
 	}
-	return cmp.Or(w.checkPlannedSettings(p), w.checkPlannedUpgrades(p))
+	return cmp.Or(w.checkPlannedSettings(p), w.checkPlannedUpgrades(p), w.checkPlannedActions(p))
 }

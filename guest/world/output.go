@@ -181,7 +181,7 @@ func (ro *roster) hasMajority(id sim.NodeID) bool {
 			with++
 		}
 	}
-	return with > len(g.founders)/2
+	return with > ro.leastVoters[g]/2
 }
 
 // watchDisks returns a function that tells whether a node's disk has refused a write, a read or a sync since its machine booted.

@@ -65,7 +65,7 @@ func (w *World) reviewSweep(t *harness.Tally, nodes []guest.Options) []harness.R
 		never = nil
 	}
 	return slices.Concat(w.reviewContacts(t, never, nodes), remarkOnCounts(t, loopbackMessage, "ports are bound to loopback", loopbackAdvice),
-		w.reviewRules(t, never), w.reviewClients(t, never),
+		w.reviewRules(t, never), w.reviewActions(t, never), w.reviewClients(t, never),
 		remarkOnCounts(t, recoveredMessage, "recovered panics", "net/http recovered from panics in handlers; "+
 			"to make them findings, add the rule {match: 'panic serving', never: no handler panics} to output"),
 		remarkOnCounts(t, allowedMessage, "allowed panics", "programs panicked as the spec allows"))

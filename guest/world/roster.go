@@ -20,6 +20,11 @@ type roster struct {
 	nodes []nodeState // in the order of their ids
 
 	readyGroups map[*Group]bool
+	leastVoters map[*Group]int // of any configuration so far, which a node that lags may still have
+
+	operators [len(operatorNames)]*operator // nil if the world has no actions
+	// askClient has the clients' program perform an action, by a request to via. It is nil without such a program.
+	askClient func(p *sim.Proc, action string, subject, via sim.NodeID) (result sim.Outcome, reply string)
 }
 
 // membership is a node's relation to its group. While it is joining or leaving, the group may or may not count it.
@@ -42,24 +47,40 @@ type nodeState struct {
 	files    map[string]string // that its machine boots with
 
 	membership membership
+	nonVoter   bool
+	inDoubt    bool // an attempt to change its membership had an unknown outcome, so it may yet take effect
 	held       bool // its program must not start
 	ready      bool // it has been, since its disk was new
 	started    int  // the version of the latest start
 	starts     int
 }
 
-func (w *World) newRoster(r *harness.Run, versions [][]*executable) *roster {
-	ro := &roster{world: w, run: r, nodes: make([]nodeState, len(w.Nodes)), readyGroups: map[*Group]bool{}}
+// initialRoster has the membership with which all runs begin.
+func (w *World) initialRoster() *roster {
+	ro := &roster{world: w, nodes: make([]nodeState, len(w.Nodes)), readyGroups: map[*Group]bool{}, leastVoters: map[*Group]int{}}
 	for i, n := range w.Nodes {
 		id := sim.NodeID(i + 1)
-		ro.nodes[i] = nodeState{launch: launch{id: id, settings: r.Plan.Settings}, name: n.Name, group: n.group, versions: versions[i]}
+		ro.nodes[i] = nodeState{launch: launch{id: id}, name: n.Name, group: n.group}
 		if slices.Contains(n.group.spares, id) {
 			ro.nodes[i].membership, ro.nodes[i].held = spare, true
 		}
+		ro.leastVoters[n.group] = len(n.group.founders)
 	}
-	r.Operator = func(f nemesis.Fault, on *nemesis.Scene, _ sim.NodeID) {
-		if f, ok := f.(Upgrade); ok {
+	return ro
+}
+
+func (w *World) newRoster(r *harness.Run, versions [][]*executable) *roster {
+	ro := w.initialRoster()
+	ro.run = r
+	for i := range ro.nodes {
+		ro.nodes[i].settings, ro.nodes[i].versions = r.Plan.Settings, versions[i]
+	}
+	r.Operator = func(f nemesis.Fault, on *nemesis.Scene, id sim.NodeID) {
+		switch f := f.(type) {
+		case Upgrade:
 			ro.upgrade(f, on)
+		case Operate:
+			ro.operate(f, on, id)
 		}
 	}
 	return ro

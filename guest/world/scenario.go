@@ -28,6 +28,10 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		return nil, err
 	}
 	w = w.withMaelstromNames().resolve()
+	name, err := w.nameScenario(ctx)
+	if err != nil {
+		return nil, err
+	}
 	nodes, err := w.nodeOptions()
 	if err != nil {
 		return nil, err
@@ -59,7 +63,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(workload.Program)
 	}
 	s := &harness.Scenario{
-		Name: w.Name, Doc: w.describe(),
+		Name: name, Doc: w.describe(),
 		Space: w.faultSpace(), Tail: tail, Names: w.nodeNames(), Digest: inputs.finish(nodes),
 		Facts: []string{"Started", "Ended"}, Memory: shared, Tripwires: w.tripwires(),
 		Review: func(t *harness.Tally) []harness.Remark { return w.reviewSweep(t, nodes) },
@@ -232,6 +236,9 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	if c.workload != nil {
 		expectAssertions(r, c.workload.assertions)
 		await("the workload ends", withCause(running, w.addWorkload(r, c.workload.Program, c.workloadOptions, loopback)))
+	}
+	if len(w.Operators) > 0 {
+		await("membership changes complete", withCause(running, afterChanges(ro.addOperators(), running)))
 	}
 }
 

@@ -35,7 +35,7 @@ func init() {
 			callOperator(f, on, f.Node)
 			return nil
 		},
-		Late: true,
+		Late: true, Story: nemesis.TellAction,
 	})
 }
 
@@ -128,7 +128,7 @@ func shuffled(d *nemesis.Drawing, ids []sim.NodeID) []sim.NodeID {
 // drawTimes returns n ascending times, each in a slot of its own. It leaves out the first tenth of the phase, so that there is data.
 func drawTimes(d *nemesis.Drawing, n int, phase time.Duration) []time.Duration {
 	times := make([]time.Duration, n)
-	slot := (phase - phase/10) / time.Duration(n)
+	slot := (phase - phase/10) / time.Duration(max(n, 1))
 	for i := range times {
 		at := phase/10 + time.Duration(i)*slot + d.Span(nemesis.Range[time.Duration]{Max: max(slot-1, 0)})
 		times[i] = at.Truncate(time.Microsecond)

@@ -140,6 +140,22 @@ func (w *World) checkVersions(g *Group) error {
 	return nil
 }
 
+// nameScenario has Against in the name as a hash, so that plans and commands still mean the same commit when a branch has moved.
+func (w *World) nameScenario(ctx context.Context) (string, error) {
+	if w.Against == "" {
+		return w.Name, nil
+	}
+	if !slices.ContainsFunc(w.groups, func(g *Group) bool { return w.versionsOf(w.Nodes[g.founders[0]-1])[0].Revision == w.Against }) {
+		return "", fmt.Errorf("%s: --against needs a program that is built from the working tree", w.Name)
+	}
+	hash, err := checkout.Resolve(ctx, w.Folder, w.Against)
+	if err != nil {
+		return "", fmt.Errorf("%s: --against: %w", w.Name, err)
+	}
+	const digits = 12 // unique in any repository
+	return w.Name + "@against=" + hash[:digits], nil
+}
+
 // executable is a version that is ready to run.
 type executable struct {
 	*openedProgram

@@ -60,6 +60,8 @@ type World struct {
 	// Against, unless empty, is a git revision. Then each program has two versions: that commit's, and the working tree's.
 	Against string `yaml:"-"`
 
+	// Operators are the actions that plans have, by name.
+	Operators map[string]Action `yaml:"operators"`
 	// Spares is the number of further nodes, which start when an operator has them join. Such a node gets SpareArgs after its others.
 	Spares    int   `yaml:"spares"`
 	SpareArgs Words `yaml:"spare_args"`

@@ -5,6 +5,7 @@ package commands
 import (
 	"context"
 	"io"
+	"strings"
 
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/guest/world"
@@ -36,11 +37,13 @@ func MainWith(campaign, worker RunFunc) {
 	}.Main()
 }
 
-// OpenSpec reads a cluster spec, compiles its programs, and returns its scenario.
+// OpenSpec reads a cluster spec, compiles its programs, and returns its scenario. The file's name may be followed by @against=REV.
 func OpenSpec(file string, progress io.Writer) (*harness.Scenario, error) {
+	file, revision, _ := strings.Cut(file, "@against=")
 	w, err := world.Read(file)
 	if err != nil {
 		return nil, err
 	}
+	w.Against = strings.ReplaceAll(revision, "%40", "@")
 	return w.Scenario(context.Background(), progress)
 }

@@ -1,0 +1,346 @@
+package world
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/tcp"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// operatorNames are those of the two machines that perform actions: one changes memberships, and the other does the rest, which must
+// not wait for a change that is stuck.
+var operatorNames = [...]string{"operator", "maintainer"}
+
+// retryInterval is how long an operator waits between two attempts, or two looks at a node.
+const retryInterval = 200 * time.Millisecond
+
+// operator is a machine that no fault strikes, and that performs actions one at a time.
+type operator struct {
+	*roster
+	id     sim.NodeID
+	proc   *sim.Proc
+	client *tcp.Client
+
+	queue     []Operate // its head is under way; all name a node
+	steps     uint64    // counts progress
+	lastReply string    // what the action under way is waiting for
+}
+
+// outcome is the payload of the fault step in which an action ends.
+type outcome struct {
+	Operate
+	Result string
+}
+
+func (o outcome) String() string { return o.Operate.String() + " " + o.Result }
+
+// addOperators adds the operators' machines, after all others, and returns the wait until no membership is changing.
+func (ro *roster) addOperators() harness.Progress {
+	for _, name := range slices.Sorted(maps.Keys(ro.world.Operators)) {
+		ro.run.Situation(actionSucceeds(name))
+	}
+	for i := range ro.operators {
+		o := &operator{roster: ro}
+		o.id = ro.run.World.Add(func(sim.NodeID) sim.Node { return sim.Spawn(o.performQueue) })
+		ro.operators[i] = o
+	}
+	o := ro.operators[0]
+	return harness.Progress{
+		Await: func() (uint64, bool) { return o.steps, len(o.queue) == 0 },
+		Waiting: func() string {
+			if len(o.queue) == 0 {
+				return "no change is under way"
+			}
+			f := o.queue[0]
+			ro.run.Diagnose(harness.Diagnosis{Symptom: f.Action + ": " + symptomOf(o.lastReply)})
+			return fmt.Sprintf("the action %s on %s is not complete: %s", f.Action, ro.run.Name(f.Node), o.lastReply)
+		},
+	}
+}
+
+// afterChanges extends the wait for membership changes until all programs run, those of new members included.
+func afterChanges(changes, running harness.Progress) harness.Progress {
+	await := changes.Await
+	changes.Await = func() (progress uint64, done bool) {
+		progress, done = await()
+		_, allRun := running.Await()
+		return progress, done && allRun
+	}
+	return changes
+}
+
+// nameOperators adds the operators to the names of a plan's nodes. They follow the clients, and the machines of their programs.
+func (w *World) nameOperators(p nemesis.Plan, byID map[sim.NodeID]string) {
+	last := p.Nodes + p.Clients
+	if w.Clients.Program != "" && w.hosts()[clientName] == sim.Nobody {
+		last++
+	}
+	if w.Workload.Program != "" {
+		last++
+	}
+	for i, name := range operatorNames {
+		byID[sim.NodeID(last+1+i)] = name
+	}
+}
+
+// operate carries out the fault, by handing it to an operator.
+func (ro *roster) operate(f Operate, on *nemesis.Scene, id sim.NodeID) {
+	a, known := ro.world.Operators[f.Action]
+	if !known || ro.world.findGroup(a.Group) != ro.node(id).group {
+		on.Moot(f, id, "is not in the action's group")
+		return
+	}
+	on.Struck(f)
+	f.Target = nemesis.Target{Node: id}
+	if a.Signal != "" {
+		ro.sendSignal(f, a.signalNumber())
+		return
+	}
+	o := ro.operators[1]
+	if a.changesMembership() {
+		o = ro.operators[0]
+	}
+	o.queue = append(o.queue, f)
+	runOnNode(ro.run.World, o.id, func(env sim.Env) { env.SetTimer(sim.Timer{Name: "action"}, 0) })
+}
+
+func (ro *roster) sendSignal(f Operate, number int) {
+	if n := ro.node(f.Node); !ro.run.World.Up(n.id) || !n.runs {
+		ro.report(f, "is skipped: the program is not running")
+		return
+	}
+	runOnNode(ro.run.World, f.Node, func(env sim.Env) {
+		guest.Notify(env, number)
+		ro.countSuccess(f.Action)
+	})
+}
+
+func (ro *roster) countSuccess(action string) {
+	ro.run.Situation(actionSucceeds(action))()
+	ro.run.Contents.Add("actions: "+action, 1)
+}
+
+// report records how an action has ended, as a step of its own.
+func (ro *roster) report(f Operate, result string) {
+	world := ro.run.World
+	world.At(world.Now(), func() { world.Fault(outcome{f, result}) })
+}
+
+// findObstacle says why an action cannot be performed on a node now, or returns "".
+func (ro *roster) findObstacle(a Action, n *nodeState) string {
+	switch {
+	case a.Effect == joinEffect && n.membership != spare:
+		return "it is no spare"
+	case a.Effect == joinEffect:
+		return ""
+	case n.membership != member:
+		return "it is no member"
+	case a.Effect == promoteEffect && !n.nonVoter:
+		return "it is a voter"
+	case a.Effect != removeEffect && a.Effect != replaceEffect:
+		return ""
+	case n.inDoubt:
+		return "a request to add it may still be under way"
+	case !n.nonVoter && ro.countVoters(n.group) <= ro.world.fewestVoters(n.group):
+		return "too few voters would be left"
+	}
+	return ""
+}
+
+func (ro *roster) countVoters(g *Group) int {
+	return len(slices.DeleteFunc(ro.members(g), func(id sim.NodeID) bool { return ro.node(id).nonVoter }))
+}
+
+func (o *operator) performQueue(p *sim.Proc) {
+	o.proc, o.client = p, tcp.NewClient(p)
+	for ; ; o.queue = o.queue[1:] {
+		for len(o.queue) == 0 {
+			o.client.Recv(sim.Forever)
+		}
+		f := o.queue[0]
+		a, n := o.world.Operators[f.Action], o.node(f.Node)
+		switch obstacle := o.findObstacle(a, n); {
+		case o.run.World.Now() >= o.run.QuietFrom():
+			o.report(f, "is skipped: the fault phase is over")
+		case obstacle != "":
+			o.report(f, "is skipped: "+obstacle)
+		case o.perform(f.Action, n):
+			o.report(f, "succeeds")
+		default:
+			o.report(f, "fails: "+o.lastReply)
+		}
+	}
+}
+
+// perform reports whether an action has succeeded. A membership change does not return before it has.
+func (o *operator) perform(action string, n *nodeState) bool {
+	switch a := o.world.Operators[action]; a.Effect {
+	case joinEffect:
+		o.join(action, n)
+	case promoteEffect:
+		o.insist(action, n)
+		n.nonVoter = false
+	case removeEffect:
+		o.remove(action, n)
+	case replaceEffect:
+		remove, join := o.world.partsOf(a)
+		o.perform(remove, n)
+		o.awaitStaleRequests(n)
+		o.perform(join, n)
+	default:
+		if !o.askInTurn(action, n) {
+			return false
+		}
+	}
+	o.steps++
+	o.countSuccess(action)
+	return true
+}
+
+func (o *operator) join(action string, n *nodeState) {
+	a, used := o.world.Operators[action], n.membership != spare
+	n.joinedWith = append(o.members(n.group), n.id)
+	n.membership, n.nonVoter, n.inDoubt = joining, a.NonVoter, false
+	if a.Start == "after" {
+		o.insist(action, n)
+	}
+	o.run.World.At(o.run.World.Now(), func() { o.startAfresh(n, used) })
+	o.client.Sleep(retryInterval)
+	if a.Start != "after" {
+		o.insist(action, n)
+	}
+	// The next change must wait, since the node may still have to bootstrap from the members that it was told of.
+	for !n.ready || n.group.Ready == (Readiness{}) && !o.runsSteadily(n.id) {
+		if o.lastReply = n.describeUnready(); n.ends > 0 {
+			o.lastReply += fmt.Sprintf("; it last exited with code %d: %s", n.last.Code, n.last.Why)
+		}
+		o.lastReply += "\ncommand line: " + n.command
+		o.client.Sleep(retryInterval)
+	}
+	n.membership = member
+}
+
+// startAfresh starts a node that joins, on an empty disk if it has been used.
+func (ro *roster) startAfresh(n *nodeState, used bool) {
+	for _, id := range ro.members(n.group) { // members that are all upgraded may refuse an earlier version
+		n.version = max(n.version, min(ro.node(id).version, len(n.versions)-1))
+	}
+	world, files := ro.run.World, ro.world.expandFiles(n.launch)
+	reboots := (used || !maps.Equal(files, n.files)) && world.Crash(n.id) // a machine gets its files when it boots
+	if maps.Copy(n.files, files); used {
+		ro.run.Disk(n.id).Wipe()
+	}
+	n.held, n.ready, n.runs = false, false, false
+	if reboots {
+		world.Restart(n.id)
+	}
+	ro.wake(n.id)
+	ro.probeReadiness(n)
+}
+
+func (o *operator) remove(action string, n *nodeState) {
+	n.membership = leaving
+	o.leastVoters[n.group] = min(o.leastVoters[n.group], o.countVoters(n.group))
+	o.insist(action, n)
+	n.membership, n.held = removed, true
+	o.run.World.At(o.run.World.Now(), func() { o.terminate(n, func() bool { return n.held }) })
+}
+
+// awaitStaleRequests waits until no attempt to remove a node can take effect any more. One that was held up in a paused member, or in
+// a connection between two, would otherwise remove the node after it has joined again.
+func (o *operator) awaitStaleRequests(n *nodeState) {
+	wait := retryInterval
+	if n.inDoubt {
+		settled := o.run.QuietFrom().Add(longestBackoff(o.run.Plan))
+		wait = max(settled.Sub(o.run.World.Now()), 0) + defaultActionTimeout
+	}
+	o.lastReply = "a request to remove it may still be under way"
+	o.client.Sleep(wait)
+}
+
+// insist repeats an action's request until it succeeds.
+func (o *operator) insist(action string, n *nodeState) {
+	for o.world.Operators[action].asksMembers() && !o.askInTurn(action, n) {
+		o.client.Sleep(retryInterval)
+	}
+	o.steps++
+}
+
+// askInTurn asks one recipient after the other until one succeeds.
+func (o *operator) askInTurn(action string, n *nodeState) bool {
+	a, replies := o.world.Operators[action], ""
+	for _, via := range o.listRecipients(a, n) {
+		result, reply := o.attempt(action, n, via)
+		if result == sim.OK {
+			return true
+		}
+		n.inDoubt = n.inDoubt || result != sim.Fail && a.changesMembership()
+		o.run.Contents.Add(failedAttempt(action)+symptomOfReply(reply), 1)
+		replies += fmt.Sprintf("; %s: %s", o.run.Name(via), excerpt(reply))
+	}
+	o.lastReply = replies[len("; "):]
+	return false
+}
+
+// symptomOfReply is symptomOf, but keeps an HTTP status.
+func symptomOfReply(reply string) string {
+	if status := len("HTTP 503"); strings.HasPrefix(reply, "HTTP ") && len(reply) >= status {
+		return strings.TrimSpace(reply[:status] + " " + harness.Printable(symptomOf(reply[status:])))
+	}
+	return harness.Printable(symptomOf(reply))
+}
+
+func (o *operator) listRecipients(a Action, n *nodeState) []sim.NodeID {
+	if a.To == "subject" || a.To == "" && !a.changesMembership() {
+		return []sim.NodeID{n.id}
+	}
+	ids := o.members(n.group)
+	if n.membership == leaving { // it may be the leader, and the only one that accepts the request
+		ids = append(ids, n.id)
+	}
+	return ids
+}
+
+const defaultActionTimeout = 5 * time.Second
+
+// attempt makes one request. The outcome is sim.Fail only if it is sure to have no effect.
+func (o *operator) attempt(action string, n *nodeState, via sim.NodeID) (result sim.Outcome, reply string) {
+	w, a := o.world, o.world.Operators[action]
+	if a.Client {
+		return o.askClient(o.proc, action, n.id, via)
+	}
+	request, err := w.buildActionRequest(a, n.launch, via)
+	if err != nil { // a setting has made it invalid
+		o.run.Abort(w.errorAt("operators."+action+".request", "%v", err))
+		return sim.Fail, err.Error()
+	}
+	response, err := o.client.Do(via, cmp.Or(a.Port, w.Clients.Port), request, cmp.Or(a.Timeout, defaultActionTimeout))
+	switch {
+	case errors.Is(err, tcp.ErrNotSent):
+		return sim.Fail, err.Error()
+	case err != nil:
+		return sim.Info, err.Error()
+	}
+	refused := a.Refused
+	if refused == nil {
+		refused = w.Clients.Refused
+	}
+	switch status := response.Status; {
+	case status/100 == 2 || slices.Contains(a.Done, status):
+		result = sim.OK
+	case status/100 == 3 || status/100 == 4 || slices.Contains(refused, status):
+		result = sim.Fail
+	default:
+		result = sim.Info
+	}
+	return result, fmt.Sprintf("HTTP %d %s", response.Status, response.Body)
+}
