@@ -10,20 +10,26 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/chance"
 	"github.com/seedbed-sim/seedbed/internal/runlog"
 	"github.com/seedbed-sim/seedbed/internal/stacks"
+	"github.com/seedbed-sim/seedbed/internal/verify"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
 func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "explain SCENARIO --seed N [--nodes N] | --plan FILE | TRACE [--value V] [--json]",
+		Use:   "explain SCENARIO --seed N [--nodes N] | --plan FILE | TRACE [--value V] [--branches N] [--report FILE] [--json]",
 		Short: "Explain the causes of a violation, or the origin of a value.",
 		Long: `Run one seed or plan, or read a trace of any scenario, and explain its violation in sentences. The explanation lists the
 operations that expose the violation, or the causally earlier events on the same key or entry. It adds the outages,
 faults and lost messages of the nodes involved, and the information that each node lacked. A valid run has no violation
 to explain.
+
+For a seed or a plan, the explanation opens with the moment at which the run became doomed. To find it, the run is repeated
+up to various steps and continued with other random draws and faults. A plot shows how many of these branches fail in the
+same way, over time. The result depends on --branches, but not on --workers.
 
 --value follows a value instead, in valid runs too: the client that submitted it, the messages that carried or lost it,
 the facts that nodes emitted about it, and any duplicates. Give it as the trace prints it: a written value, a key, an ID,
@@ -37,9 +43,16 @@ or an operation such as #12.`,
 	}
 	which := newChoice(c, "explain", "this file")
 	value := newOption(c, "value", "V", "follow this value through the run", oneWord)
+	branches := newOption(c, "branches", "N", fmt.Sprintf("run this many branches; 0 for none (default %d for a real program, and up to %d for a model)",
+		verify.ProgramBranches, verify.ModelBranches), number(0, 100_000))
+	page := newOption(c, "report", "FILE", "write an HTML report with the plot to this file", path)
+	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if !which.seed.given && !which.plan.given && len(args) == 1 && isTrace(args[0]) {
+			if branches.value > 0 || page.given {
+				return errors.New("--branches and --report run the scenario, which a trace cannot; give --seed N or --plan FILE")
+			}
 			file, err := trace.OpenFile(args[0])
 			if err != nil {
 				return err
@@ -47,11 +60,14 @@ or an operation such as #12.`,
 			defer file.Close()
 			return a.explainTrace(file.Reader, value.value, asJSON.value)
 		}
-		r := runner{app: a}
+		if err := exclude(c, "value", "branches", "branches explain a violation, not a value"); err != nil {
+			return err
+		}
+		r := runner{app: a, page: page.value}
 		if err := r.from(which, args); err != nil {
 			return err
 		}
-		return r.explain(value.value, asJSON.value)
+		return r.explain(value.value, branching{branches, workers.value}, asJSON.value)
 	}
 	return c
 }
@@ -67,6 +83,7 @@ func oneWord(text string) (string, error) {
 // storyJSON is a story as JSON.
 type storyJSON struct {
 	resultJSON
+	Chance   *chance.Curve     `json:"chance,omitempty"`
 	Story    []report.Sentence `json:"story"`
 	Suspects []stacks.Suspect  `json:"suspects,omitempty"`    // the goroutines that matter, if real programs hang
 	Unusual  runlog.Unusual    `json:"unusual_logs,omitzero"` // errors and warnings that passing runs lack
@@ -106,7 +123,10 @@ func (a *app) explainTrace(t *trace.Reader, value string, asJSON bool) error {
 }
 
 // explain runs the plan, recorded, and tells its story.
-func (r *runner) explain(value string, asJSON bool) error {
+func (r *runner) explain(value string, b branching, asJSON bool) error {
+	if err := writable("report", r.page, "plan", r.file); err != nil {
+		return err
+	}
 	var file bytes.Buffer
 	result, err := r.scenario.Record(r.plan, harness.Options{}, &file)
 	if err != nil {
@@ -128,13 +148,25 @@ func (r *runner) explain(value string, asJSON bool) error {
 	if err == nil && value == "" && r.scenario.Digest != "" && result.Verdict == checkers.Invalid {
 		unusual = runlog.NewBaseline(r.scenario).FindUnusual(result)
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case asJSON:
-		return r.printJSON(storyJSON{newResultJSON(result), story, suspects, unusual})
+	}
+	var curve *chance.Curve
+	if r.result = result; value == "" {
+		if curve, err = r.measureChance(t, b); err != nil {
+			return err
+		}
+	}
+	if r.page != "" {
+		if err := r.writeChancePage(t, file.Bytes(), curve); err != nil {
+			return err
+		}
+	}
+	if asJSON {
+		return r.printJSON(storyJSON{resultJSON: newResultJSON(result), Chance: curve, Story: story, Suspects: suspects, Unusual: unusual})
 	}
 	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", result.Scenario, result.Plan.Seed, result.Line())
+	r.printChance(curve)
 	err = report.WriteStory(r.stdout, story)
 	if text := unusual.String(); text != "" {
 		fmt.Fprintln(r.stdout, text)

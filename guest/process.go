@@ -11,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/internal/unwind"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // process is one run of a program: an instance of its WebAssembly, joined to a process of the kernel.
@@ -62,6 +63,13 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	defer g.kernel.Close()
 	defer g.reportExit()
 	g.shared, g.clockOffset = s.attached, s.clock-g.kernel.Monotonic()
+	running := g // nil once its instance may belong to another process
+	defer func() { running = nil }()
+	sim.OnReseed(m.Env, func() {
+		if running != nil {
+			running.reseedRuntime()
+		}
+	})
 	_, err := g.instance.module.ExportedFunction(resumePoint).Call(g.context)
 	g.maybeEnd()
 	if len(output.begun) > 0 {

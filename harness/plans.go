@@ -34,6 +34,9 @@ func (s *Scenario) Warnings(p nemesis.Plan) []string {
 		list = append(list, fmt.Sprintf("saved for another build of the program or its spec (%s; this one is %s), which has other schedules",
 			Printable(was), s.Digest))
 	}
+	if p.Branch != nil && len(p.Branch.Faults) > 0 {
+		list = append(list, "the scenario is configured for the plan's own faults, so a failure that those of its branch cause may not be a bug")
+	}
 	if err := s.Space.Beyond(p); err != nil {
 		list = append(list, fmt.Sprintf("exceeds the scenario's fault tolerance, so a failure may not be a bug: %v", err))
 	}
@@ -54,6 +57,13 @@ func (s *Scenario) Check(p nemesis.Plan) error {
 		}
 		if fact := e.On.Fact; fact != "" && !slices.Contains(s.factNames(), fact) {
 			return fmt.Errorf("faults[%d].on.fact: no server of %s emits %q; %s", i, s.Name, fact, listChoices(s.factNames(), strconv.Quote))
+		}
+	}
+	if b := p.Branch; b != nil {
+		future := p
+		future.Faults, future.Branch = b.Faults, nil
+		if err := s.Check(future); err != nil && strings.HasPrefix(err.Error(), "faults") {
+			return fmt.Errorf("branch.%w", err)
 		}
 	}
 	if s.Fits != nil {

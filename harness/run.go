@@ -34,6 +34,7 @@ type Run struct {
 	had       map[string]*Count // of those, somebody who has a role
 	setup     setup             // see AwaitSetup
 	waits     int               // of Liveness, that have not ended
+	branched  bool              // the plan's branch has been taken
 	over      bool              // the run has ended: what is found now is not found at a step
 	panicked  *sim.Violation    // in Build or Judge
 	watch     *Watch            // may be nil
@@ -134,12 +135,14 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 	stopped := false
 	r.watch.enterPhase(building)
 	if r.catchPanic(s.Build) {
-		r.afterSetup(r.applyFaults)
+		own := r.Plan // a branch that is taken during the setup adds to r.Plan
+		r.afterSetup(func() { r.applyFaults(own) })
 		stopped = r.runAndCheck(o.UntilStep)
 		if o.over != nil {
 			o.over(r)
 		}
 	}
+	r.Plan.Faults = p.Faults // without those of a branch
 	r.countCommonEvents()
 	r.coverOps()
 	res := r.buildResult(stopped)
@@ -151,6 +154,7 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 func (r *Run) runAndCheck(until uint64) (stopped bool) {
 	r.watch.enterPhase(stepping)
 	for end := r.tailEnd(); !r.over; end = max(end.Add(LookEvery), r.tailEnd()) {
+		r.maybeBranch(until, end)
 		if until > 0 && r.World.RunToStep(until, end) && r.World.Steps() >= until {
 			return true
 		}

@@ -53,23 +53,31 @@ func (r *Run) afterSetup(f func()) {
 }
 
 // applyFaults schedules the plan's faults, counting from the end of the setup.
-func (r *Run) applyFaults() {
-	p := r.Plan
+func (r *Run) applyFaults(p nemesis.Plan) {
 	if by := r.setup.took; by > 0 {
 		p.Duration += by
-		p.Faults = slices.Clone(p.Faults)
-		for i := range p.Faults {
-			e := &p.Faults[i]
-			if e.At += by; e.Until != 0 && e.Until != nemesis.Forever {
-				e.Until += by
-			}
+		p.Faults = delayFaults(p.Faults, by)
+		if b := p.Branch; b != nil {
+			p.Branch = &nemesis.Branch{Step: b.Step, Seed: b.Seed, Faults: delayFaults(b.Faults, by)}
 		}
 	}
 	stage := nemesis.Stage{World: r.World, Net: r.Net, Disk: r.Disk, Roles: &r.roles, Operator: r.Operator}
+	stage.Branched = func() bool { return r.branched }
 	if len(r.Scenario.Space.Groups) > 0 {
 		stage.Exempts = r.Scenario.Space.Exempts
 	}
 	nemesis.Apply(stage, p)
+}
+
+func delayFaults(faults []nemesis.Event, by time.Duration) []nemesis.Event {
+	faults = slices.Clone(faults)
+	for i := range faults {
+		e := &faults[i]
+		if e.At += by; e.Until != 0 && e.Until != nemesis.Forever {
+			e.Until += by
+		}
+	}
+	return faults
 }
 
 // tailEnd is when the run is over, unless a wait goes on.

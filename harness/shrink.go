@@ -46,6 +46,9 @@ func (s *Shrunk) Plan() *nemesis.Plan { return &s.Failure.First.Plan }
 // by nemesis.Plan.Shrink, then its numbers, by Simplify, and what they make superfluous, by Polish. What it finds depends on
 // the run and the budget only. When ctx ends it returns the best until then. The error is that of a run that did not violate
 // anything.
+//
+// A scenario with a Digest, such as a real program, gets a search that takes fewer runs, tries candidates under several schedules, and
+// rejects those that fail under few.
 func (s *Scenario) Shrink(ctx context.Context, first *Result, o ShrinkOptions) (*Shrunk, error) {
 	if first.Err != nil {
 		return nil, first.Err
@@ -69,10 +72,16 @@ func (s *Scenario) Shrink(ctx context.Context, first *Result, o ShrinkOptions) (
 	one := t.trialFor(first.Plan)
 	one.result, one.fails, one.counted = first, true, true
 	t.bounded = s.Space.Beyond(first.Plan) == nil
-	first.Plan.Shrink(failedAt(first), t.findFirstFailure)
-	structure := t.structure
-	t.smallest.Plan.Simplify(failedAt(t.smallest), t.findFirstFailure)
-	t.smallest.Plan.Polish(failedAt(t.smallest), t.findFirstFailure)
+	var structure int
+	if s.Digest != "" {
+		t.shrinkProgram()
+		structure = t.structure
+	} else {
+		first.Plan.Shrink(failedAt(first), t.findFirstFailure)
+		structure = t.structure
+		t.smallest.Plan.Simplify(failedAt(t.smallest), t.findFirstFailure)
+		t.smallest.Plan.Polish(failedAt(t.smallest), t.findFirstFailure)
+	}
 	failure, err := s.Confirm(t.smallest)
 	if err != nil {
 		return nil, err
@@ -118,7 +127,8 @@ type trial struct {
 	result  *Result // nil: not run yet
 	fails   bool    // like the failure
 	counted bool
-	asked   int // the question that it was in, the last time
+	offered bool // to firstFailure, by a programShrinker
+	asked   int  // the question that it was in, the last time
 }
 
 // trialFor is the one of a plan.
@@ -140,9 +150,29 @@ func (t *trials) trialFor(p nemesis.Plan) *trial {
 	return one
 }
 
-// findFirstFailure is the nemesis.Oracle. It says what running the plans one after the other, up to the first that fails or the end
-// of the budget, would say.
+// findFirstFailure is the nemesis.Oracle.
 func (t *trials) findFirstFailure(plans []nemesis.Plan) (int, time.Duration) {
+	i, r := t.firstFailure(plans)
+	if r == nil {
+		return -1, 0
+	}
+	t.adopt(r)
+	return i, failedAt(r)
+}
+
+// adopt makes a failed run the smallest.
+func (t *trials) adopt(r *Result) {
+	if now, was := r.Plan, t.smallest.Plan; len(now.Faults) < len(was.Faults) || len(now.Ops) < len(was.Ops) ||
+		now.Nodes < was.Nodes || now.Clients < was.Clients {
+		t.structure = t.runs
+	}
+	t.smallest = r
+	t.reportProgress()
+}
+
+// firstFailure says what running the plans one after the other, up to the first that fails or the end of the budget, would say:
+// its index and result, or -1 and nil.
+func (t *trials) firstFailure(plans []nemesis.Plan) (int, *Result) {
 	t.asked++
 	left := t.budget - t.runs
 	var list []*trial // nil for a plan that has come before
@@ -176,17 +206,11 @@ func (t *trials) findFirstFailure(plans []nemesis.Plan) (int, time.Duration) {
 			}
 		}
 		if one.fails {
-			if now, was := one.plan, t.smallest.Plan; len(now.Faults) < len(was.Faults) || len(now.Ops) < len(was.Ops) ||
-				now.Nodes < was.Nodes || now.Clients < was.Clients {
-				t.structure = t.runs
-			}
-			t.smallest = one.result
-			t.reportProgress()
-			return i, failedAt(one.result)
+			return i, one.result
 		}
 	}
 	t.reportProgress()
-	return -1, 0
+	return -1, nil
 }
 
 func (t *trials) reportProgress() {

@@ -39,6 +39,8 @@ type Stage struct {
 	Exempts func(kind string, id sim.NodeID) bool
 	// Operator is for the Strike of kinds that only the scenario can carry out, such as an upgrade. It may be nil.
 	Operator Operator
+	// Branched reports whether the plan's branch has been taken, which is up to whoever runs the world. Nil: it never is.
+	Branched func() bool
 }
 
 // Operator carries out a fault as Kind.Strike does, for a kind without a window.
@@ -59,22 +61,33 @@ func Apply(stage Stage, p Plan) {
 	if on.Roles == nil {
 		on.Roles = &Roles{}
 	}
+	if p.Branch != nil && stage.Branched != nil {
+		on.scheduleBranch(p.Branch)
+		return
+	}
+	on.scheduleFaults(p.Faults, func() bool { return true })
+}
+
+// scheduleFaults schedules faults, each of which is injected if applies is true when it is due, and when its trigger occurs.
+func (on *Scene) scheduleFaults(faults []Event, applies func() bool) {
 	// The events of one instant run in the order in which the world got them, so it gets all healings first.
-	heals := make([]func(), len(p.Faults))
-	for i, e := range p.Faults {
+	heals := make([]func(), len(faults))
+	for i, e := range faults {
 		if e.Until != 0 && e.Until != Forever && !e.waits() {
-			stage.World.At(clock.Time(e.Until), func() {
+			on.World.At(clock.Time(e.Until), func() {
 				if heals[i] != nil {
 					heals[i]()
 				}
 			})
 		}
 	}
-	for i, e := range p.Faults {
-		stage.World.At(clock.Time(e.At), func() {
-			if e.waits() {
-				on.await(e)
-			} else {
+	for i, e := range faults {
+		on.World.At(clock.Time(e.At), func() {
+			switch {
+			case !applies():
+			case e.waits():
+				on.await(e, applies)
+			default:
 				heals[i] = on.aim(e, sim.Nobody, min(e.Until, on.plan.Duration))
 			}
 		})
@@ -181,7 +194,7 @@ func (e Event) waits() bool {
 
 // await has such a fault strike once what it waits for happens, unless its window is over by then. A fault that is over at
 // once may wait to the end, if it has no window.
-func (on *Scene) await(e Event) {
+func (on *Scene) await(e Event, applies func() bool) {
 	end := min(e.Until, on.plan.Duration)
 	if e.Until == 0 {
 		end = on.plan.Duration
@@ -189,7 +202,7 @@ func (on *Scene) await(e Event) {
 	struck := false
 	strike := func(id sim.NodeID) bool {
 		now := time.Duration(on.World.Now())
-		if now >= end {
+		if now >= end || !applies() {
 			return false
 		}
 		struck = true
@@ -205,7 +218,7 @@ func (on *Scene) await(e Event) {
 	}
 	on.World.At(clock.Time(end), func() {
 		switch {
-		case struck:
+		case struck || !applies():
 		case e.On.Fact != "":
 			on.World.Fault(Moot{e.Fault, "there was no " + e.On.Fact})
 		default:

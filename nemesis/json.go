@@ -130,6 +130,7 @@ func (p *Plan) fields(c *Codec) {
 			slices.Sort(p.Core)
 		})
 		c.field("faults", func() { p.faultFields(c) })
+		c.maybe("branch", p.Branch != nil, func() { p.branchFields(c) })
 		c.field("ops", func() {
 			list(c, &p.Ops, func(op *Op) { op.fields(c) })
 			byTime(c, p.Ops, func(op Op) time.Duration { return op.At })

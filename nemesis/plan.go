@@ -46,6 +46,7 @@ type Plan struct {
 	Faults []Event // by At
 	Ops    []Op    // by At
 
+	Branch   *Branch  // where the run diverges from that of the fields above; may be nil
 	Baseline Baseline // how the plan failed when it was saved; may be zero
 }
 
@@ -109,6 +110,9 @@ func (p Plan) String() string {
 	fmt.Fprintf(&b, "%s\n", count(len(p.Faults), "fault"))
 	for i, e := range p.Faults {
 		fmt.Fprintf(&b, "%4d  %9s%-9s  %s\n", i+1, clock.Time(e.At), e.until(), e)
+	}
+	if p.Branch != nil {
+		b.WriteString(p.Branch.String())
 	}
 	fmt.Fprintf(&b, "%s\n", count(len(p.Ops), "operation"))
 	for _, op := range p.Ops {

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/seedbed-sim/seedbed/internal/chance"
 	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -30,6 +31,8 @@ type About struct {
 	Links    []Link     `json:"links,omitempty"`
 	Values   []Value    `json:"values,omitempty"` // that the violation names, in the order of its text; of a long run none
 	Served   bool       `json:"served,omitempty"` // the trace is at trace, and answers to ranges; its story is at story, and that of any value at value?of=VALUE
+
+	Chance *chance.Curve `json:"chance,omitempty"` // of the failure over time, if the explain command has measured it
 }
 
 // Describe is what a trace itself tells about its run.

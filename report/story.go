@@ -73,6 +73,7 @@ func storyOf(t *trace.Reader, most uint64) ([]Sentence, error) {
 	s.includeSenderFacts()
 	s.dropDistantSteps()
 	s.circumstances()
+	s.includeNeededSteps()
 	list := slices.Concat(skipped, s.insertFileEvents(s.sentences()), s.repeated(), s.unheard(), s.waits())
 	promises, err := s.describeDoubleVote(t)
 	if err != nil {

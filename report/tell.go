@@ -317,6 +317,10 @@ func (s *story) predicate(all []*telling) string {
 		return t.say + "."
 	case sim.KindFault:
 		switch {
+		case trace.ParseFault(t.Text).Moot:
+			return "and has no effect."
+		case t.ended == nil && nemesis.TellingOf(t.Text) == nemesis.TellSteps:
+			return "is injected."
 		case t.ended == nil:
 			return "is active from now on."
 		case t.ended.At == t.At:

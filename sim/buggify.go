@@ -47,7 +47,7 @@ func (n *incarnation) meet(site string) *oddity {
 	seed, name := n.w.config.Seed, "buggify/"+site
 	s := oddity{site: site, on: Chance(NewStream(seed, name).At(0), n.w.config.Buggify.Sites)}
 	if s.on {
-		s.visits = NewStream(seed, name, uint64(n.id), uint64(n.number))
+		s.visits = n.stream(name)
 	}
 	n.odd = append(n.odd, s)
 	return &n.odd[len(n.odd)-1]

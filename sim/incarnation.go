@@ -61,6 +61,7 @@ type rare struct {
 	subs     map[subKey]*sub
 	latest   [latestSubs]*sub // of subs, by subKey.slot
 	odd      []oddity         // sites of Buggify
+	reseeds  []func()         // see OnReseed
 	ends     []func()         // called when the incarnation ends
 }
 
@@ -254,7 +255,7 @@ func (n *incarnation) elapsed(t clock.Time) time.Duration {
 func (n *incarnation) Rand() *rand.Rand {
 	if !n.seeded {
 		n.seeded = true
-		n.random.seed(NewStream(n.w.config.Seed, "node", uint64(n.id), uint64(n.number)))
+		n.random.seed(n.stream("node"))
 	}
 	return &n.random.Rand
 }

@@ -152,8 +152,7 @@ func (s *sub) Logf(format string, args ...any) {
 
 func (s *sub) Rand() *rand.Rand {
 	if s.rand == nil {
-		n := s.base()
-		s.rand = NewStream(n.w.config.Seed, "node/"+s.path, uint64(n.id), uint64(n.number)).Rand()
+		s.rand = s.base().stream("node/" + s.path).Rand()
 	}
 	return s.rand
 }

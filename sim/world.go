@@ -38,6 +38,7 @@ type World struct {
 	running *incarnation // whose handler runs, or ran last
 
 	config    Config
+	drawSeed  uint64 // of the nodes' streams: the root seed, until Reseed
 	watchers  watchers
 	seen      Step // scratch, for watchers
 	violation *Violation
@@ -84,11 +85,12 @@ func New(c Config) *World {
 		c.MaxSteps = 100_000_000
 	}
 	w := &World{
-		config:  c,
-		network: c.Network,
-		hash:    hashStart,
-		nodes:   make([]*incarnation, 1, 16),
-		watched: c.Observer != nil || c.Causal || c.Deep || c.CopyMessages,
+		config:   c,
+		drawSeed: c.Seed,
+		network:  c.Network,
+		hash:     hashStart,
+		nodes:    make([]*incarnation, 1, 16),
+		watched:  c.Observer != nil || c.Causal || c.Deep || c.CopyMessages,
 	}
 	w.queue.init(NewStream(c.Seed, "tie").At(0))
 	w.nodes[0] = &incarnation{w: w, guard: guardDown}

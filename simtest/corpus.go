@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -39,11 +40,15 @@ func (c choice) folder() bool {
 func replay(t *testing.T, s *harness.Scenario, dir string, what choice) {
 	t.Helper()
 	plans(t, s, dir, func(file string, plan nemesis.Plan) {
+		what := what
 		if r := s.Watched(plan, harness.Options{}, watchdog); r.Expected {
-			return
+			other := findFailingSchedule(t, s, file, plan, what)
+			if other == nil {
+				return
+			}
+			plan, what.otherSchedule = *other, true
 		}
 		t.Run("plan="+filepath.Base(file), func(t *testing.T) {
-			what := what
 			what.replay, what.shrink = file, 0
 			if one(t, s, plan, what) {
 				t.Errorf("\n--- DETERMINISM: %s  %s failed, but passes when rerun: state leaks between runs", s.Name, file)
@@ -87,6 +92,9 @@ func readPlan(file string, s *harness.Scenario) (nemesis.Plan, error) {
 	if err != nil {
 		return plan, err
 	}
+	if harness.IsFile(s.Name) && filepath.Base(plan.Scenario) == filepath.Base(s.Name) {
+		plan.Scenario = s.Name // the command line names a spec from its own working directory
+	}
 	if plan.Scenario != s.Name {
 		return plan, fmt.Errorf("%s is a plan of %s, not of %s; use -run to select its test", file, plan.Scenario, s.Name)
 	}
@@ -105,7 +113,14 @@ func shrink(t *testing.T, s *harness.Scenario, first *harness.Result, what choic
 		return
 	}
 	plan := small.Plan()
-	data, err := planFile(*plan)
+	saved := *plan
+	if s.Digest != "" {
+		if saved, err = verify.Measure(t.Context(), s, &small.Failure.First, verify.Options{Watchdog: watchdog}); err != nil {
+			t.Error(err)
+			return
+		}
+	}
+	data, err := planFile(saved)
 	if err != nil {
 		t.Error(err)
 		return

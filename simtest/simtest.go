@@ -11,12 +11,15 @@
 //	-seedbed.replay FILE    SEEDBED_REPLAY=FILE    run the plan in FILE, or all in this folder
 //	-seedbed.step 1893      SEEDBED_STEP=1893      stop after this step, and print what led there
 //	-seedbed.shrink 300     SEEDBED_SHRINK=300     shrink what fails in at most so many runs; 0 for not at all
+//	-seedbed.schedules 50   SEEDBED_SCHEDULES=50   run each saved plan under so many other schedules too
+//
+// Package clustertest runs a seedbed.yaml in the same way.
 //
 // # Corpus
 //
 // The plans in testdata/seedbed/TEST/*.json, beside the test of this name, are run before any seeds: plans that once failed,
 // or are worth a run each time for another reason. What a failure shrinks to is printed as such a file. They are data, and
-// may be edited.
+// may be edited. Any edit to a real program changes its schedule, so its plans are also run under 10 to 30 other schedules.
 //
 // None is skipped. A plan that another build has made is run, after a warning: it is the same plan, but models may have
 // changed since, and what once failed need not come about. A plan of an earlier format is read as what it meant. One of a
@@ -62,6 +65,9 @@ var (
 const (
 	defaultSeeds = "1-200"
 	shortSeeds   = "1-25" // with -test.short
+
+	programSeeds      = "1-20" // of a real program, whose runs take about a hundred times as long
+	shortProgramSeeds = "1-3"
 )
 
 // defaultShrink is how many runs a failure is shrunk in: its structure is found in about 60, and the rest makes numbers
@@ -77,7 +83,7 @@ const maxReported = 3
 // plan is asked for, it is run alone, without the corpus.
 func Run(t *testing.T, s *harness.Scenario) {
 	t.Helper()
-	what, err := chosen()
+	what, err := chosenFor(s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +96,12 @@ func Run(t *testing.T, s *harness.Scenario) {
 		return
 	}
 	if plan, ok := what.onePlan(t, s); ok {
-		one(t, s, plan, what)
+		if one(t, s, plan, what) && what.replay != "" && what.step == 0 {
+			if other := findFailingSchedule(t, s, what.replay, plan, what); other != nil {
+				what.otherSchedule = true
+				one(t, s, *other, what)
+			}
+		}
 		return
 	}
 	if what.step > 0 {
@@ -220,9 +231,10 @@ func keep(t *testing.T, s *harness.Scenario, f *harness.Failure, what choice) er
 	return nil
 }
 
-// baseName is what files about a run are called, without an extension.
+// baseName is what files about a run are called, without an extension. It has no leading dot, which would hide a plan from
+// the corpus.
 func baseName(r *harness.Result) string {
-	return fmt.Sprintf("%s-%d", strings.ReplaceAll(r.Scenario, "/", "-"), r.Seed)
+	return fmt.Sprintf("%s-%d", strings.TrimLeft(strings.ReplaceAll(r.Scenario, "/", "-"), ".-"), r.Seed)
 }
 
 // planFile is a plan as a file, with the build it comes from.
@@ -237,6 +249,10 @@ type choice struct {
 	replay string
 	step   uint64 // 0: to the end
 	shrink int    // runs; 0: not at all
+
+	schedules     int  // of each saved plan; negative for the default
+	otherSchedule bool // the run is of another schedule than that in the file replay
+	defaultSeeds  bool // no seeds were asked for
 }
 
 // A setting is a flag and the variable of the same meaning.
@@ -269,12 +285,31 @@ func (s setting) either() (text, source string) {
 	return text, source
 }
 
+// chosenFor is chosen, with the default seeds that suit a scenario.
+func chosenFor(s *harness.Scenario) (c choice, err error) {
+	if c, err = chosen(); err != nil || !c.defaultSeeds || s.Digest == "" {
+		return c, err
+	}
+	text := programSeeds
+	if testing.Short() {
+		text = shortProgramSeeds
+	}
+	c.seeds, err = seeds.Parse(text)
+	return c, err
+}
+
 // chosen reads the settings. Of those that say what to run, any flag beats all variables, and then one plan beats one
 // seed, and that beats many.
 func chosen() (c choice, err error) {
 	if text, source := stepSetting.either(); text != "" {
 		if c.step, err = strconv.ParseUint(text, 10, 64); err != nil || c.step == 0 {
 			return c, fmt.Errorf("%s=%q: want a positive step number", source, text)
+		}
+	}
+	c.schedules = -1
+	if text, source := schedulesSetting.either(); text != "" {
+		if c.schedules, err = strconv.Atoi(text); err != nil || c.schedules < 0 {
+			return c, fmt.Errorf("%s=%q: want a number of schedules, or 0", source, text)
 		}
 	}
 	c.shrink = defaultShrink
@@ -307,6 +342,7 @@ func chosen() (c choice, err error) {
 		}
 	}
 	text := defaultSeeds
+	c.defaultSeeds = true
 	if testing.Short() {
 		text = shortSeeds
 	}
@@ -336,7 +372,7 @@ func (c choice) onePlan(t *testing.T, s *harness.Scenario) (nemesis.Plan, bool) 
 // again is the line that repeats a failure.
 func (c choice) again(t *testing.T, f *harness.Failure) string {
 	step := f.Again.Step
-	if f.Divergence != nil {
+	if f.Divergence != nil || c.otherSchedule {
 		step = c.step // runs that differ have no step in common
 	}
 	return c.line(t, f.First.Seed, step)
@@ -349,6 +385,9 @@ func (c choice) line(t *testing.T, seed, step uint64) string {
 		fmt.Fprintf(&b, "SEEDBED_REPLAY=%s ", quote(c.replay))
 	} else {
 		fmt.Fprintf(&b, "SEEDBED_SEED=%d ", seed)
+	}
+	if c.otherSchedule && c.schedules >= 0 {
+		fmt.Fprintf(&b, "SEEDBED_SCHEDULES=%d ", c.schedules)
 	}
 	if step > 0 {
 		fmt.Fprintf(&b, "SEEDBED_STEP=%d ", step)
@@ -373,7 +412,7 @@ func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\'
 // What is run is chosen as for Run, corpus included.
 func Messages(t *testing.T, s *harness.Scenario) {
 	t.Helper()
-	what, err := chosen()
+	what, err := chosenFor(s)
 	if err != nil {
 		t.Fatal(err)
 	}

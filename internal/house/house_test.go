@@ -52,10 +52,11 @@ var rules = []rule{
 	{pkg: "internal/wire", ours: "internal/packet trace sim clock", others: "golang.org/x/net"},
 	{pkg: "internal/wire/wiretest", ours: "guest/tcp guest/udp netsim trace sim clock", others: suites},
 	{pkg: "export", ours: "trace checkers sim clock internal/collect internal/packet internal/wire"}, // never a scenario
-	{pkg: "report", ours: "trace nemesis sim clock internal/collect internal/wire internal/fileop"},
+	{pkg: "internal/chance", ours: "clock"},
+	{pkg: "report", ours: "internal/chance trace nemesis sim clock internal/collect internal/wire internal/fileop"},
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
-	{pkg: "internal/verify", ours: "harness checkers nemesis internal/schedule"},
+	{pkg: "internal/verify", ours: "harness checkers nemesis trace sim clock internal/schedule internal/chance"},
 	{pkg: "harness", ours: "internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"},           // never a model
 	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},             // and no protocol
 	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"}, // any replicated log, and no protocol
@@ -103,7 +104,8 @@ var rules = []rule{
 	// Front ends: only mains and tests import them.
 	{pkg: "simtest", ours: "internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
-	{pkg: "cli", ours: "internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
+	{pkg: "simtest/clustertest", ours: "simtest guest/world"},
+	{pkg: "cli", ours: "internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},

@@ -3,6 +3,7 @@ package verify
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -35,10 +36,16 @@ func (r *Report) Verdict() Verdict {
 // Confidence is the probability that the failure would have occurred, had its rate not changed. It is 0 if it did occur, and if the
 // two rates are not comparable.
 func (r *Report) Confidence() float64 {
-	if r.Example != nil || r.Now.Jitter != r.Before.Jitter {
+	if r.Example != nil || r.Now.Jitter != r.Before.Jitter || r.propertyFails() {
 		return 0
 	}
 	return confidence(r.Before, r.passed())
+}
+
+// propertyFails reports whether another failure violates the same property. It may be the same bug, after an edit has reworded its
+// message or renamed a function.
+func (r *Report) propertyFails() bool {
+	return slices.ContainsFunc(r.Others, func(o Other) bool { return o.First.Property == r.Now.Property })
 }
 
 func (r *Report) passed() int { return r.Now.Schedules - r.cutShort }
@@ -71,6 +78,8 @@ func (r *Report) Reason() string {
 		return fmt.Sprintf("%d of %d schedules have the failure", r.Now.Failed, r.Now.Schedules)
 	case verdict == Fixed:
 		return fmt.Sprintf("at the earlier rate the failure would have occurred, with %g%% confidence", percent)
+	case r.propertyFails():
+		return "the property still fails with another symptom, which may be the same bug"
 	case r.Before.Schedules == 0:
 		return "the earlier rate is unknown; measure it on a build that has the bug, with verify --record"
 	case r.Before.Failed == 0:

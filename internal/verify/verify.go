@@ -1,5 +1,5 @@
 // Package verify decides whether a saved failure is fixed, by running its plan under many schedules and comparing the rate of
-// failure with the plan's baseline. It prints nothing: the command line and simtest do.
+// failure with the plan's baseline. It also runs the branches that tell when a failure became likely. It prints nothing: the command line and simtest do.
 package verify
 
 import (
@@ -70,7 +70,7 @@ type Other struct {
 // is that of a misconfigured scenario, or that of ctx if nothing was run.
 func Run(ctx context.Context, s *harness.Scenario, p nemesis.Plan, o Options) (*Report, error) {
 	family := schedule.Family{Seed: p.Seed, Purpose: "verify", Jitter: o.Jitter}
-	results := RunAll(ctx, 1+o.Schedules, o, func(i int) harness.Result {
+	results := runAll(ctx, 1+o.Schedules, o, func(i int) harness.Result {
 		if i == 0 {
 			return s.Watched(p, harness.Options{}, o.Watchdog)
 		}
@@ -86,7 +86,7 @@ func Run(ctx context.Context, s *harness.Scenario, p nemesis.Plan, o Options) (*
 		}
 	}
 	r := &Report{Before: p.Baseline, Now: selectFailure(p.Baseline, o.Match, results)}
-	if r.Now.Property != r.Before.Property || r.Before.Symptom != "" && r.Now.Symptom != r.Before.Symptom {
+	if r.Now.Property != r.Before.Property || r.Before.Symptom != "" && !sameSymptom(r.Now.Symptom, r.Before.Symptom) {
 		r.Before = nemesis.Baseline{}
 	}
 	r.Now.Digest, r.Now.Schedules, r.Now.Jitter = s.Digest, len(results)-1, o.Jitter
@@ -104,11 +104,14 @@ func Run(ctx context.Context, s *harness.Scenario, p nemesis.Plan, o Options) (*
 			r.cutShort += min(i, 1)
 		}
 	}
+	if r.Example != nil && r.Now.Symptom != "" {
+		r.Now.Symptom = r.Example.Symptom // with this build's line numbers
+	}
 	return r, nil
 }
 
-// RunAll calls run for 0 to n-1 on the options' workers, and returns the results in order. If ctx ends, it returns a prefix.
-func RunAll(ctx context.Context, n int, o Options, run func(i int) harness.Result) []*harness.Result {
+// runAll calls run for 0 to n-1 on the options' workers, and returns the results in order. If ctx ends, it returns a prefix.
+func runAll(ctx context.Context, n int, o Options, run func(i int) harness.Result) []*harness.Result {
 	results := make([]*harness.Result, n)
 	var (
 		next  atomic.Int64
@@ -153,7 +156,14 @@ func selectFailure(recorded nemesis.Baseline, match *regexp.Regexp, results []*h
 
 // Matches reports whether a run has a baseline's failure. Earlier releases recorded no symptom, so an empty one matches any.
 func Matches(b nemesis.Baseline, r *harness.Result) bool {
-	return r.Verdict == checkers.Invalid && b.Property != "" && r.Property == b.Property && (b.Symptom == "" || r.Symptom == b.Symptom)
+	return r.Verdict == checkers.Invalid && b.Property != "" && r.Property == b.Property && (b.Symptom == "" || sameSymptom(r.Symptom, b.Symptom))
+}
+
+// position is the part of a panic's symptom that changes when a line is added above the panic or one of its callers.
+var position = regexp.MustCompile(`:\d+\)|, stack [0-9a-f]+$`)
+
+func sameSymptom(a, b string) bool {
+	return position.ReplaceAllString(a, "") == position.ReplaceAllString(b, "")
 }
 
 func (r *Report) addOther(res *harness.Result) {

@@ -21,6 +21,7 @@ import {mount as mountStrips} from "./strips.js";
 import {mount as mountCurves} from "./curves.js";
 import {makeRoom, pair, mount as mountDifference} from "./pair.js";
 import {bindKeys} from "./keys.js";
+import {openAtJump} from "./chance.js";
 import {follow} from "./address.js";
 
 // The tabs below the diagram. A mount is called when its tab is first shown, with an element, the trace and the view; what
@@ -121,7 +122,7 @@ async function prove(view) {
 	const story = await view.story.catch(() => []);
 	view.tell(story.filter(s => s.step).map(s => s.step - first));
 	const asked = view.part || /[#&](step|view)=/.test(location.hash);
-	if (!asked && view.from === from && view.to === to && view.selected === selected) view.prove();
+	if (!asked && view.from === from && view.to === to && view.selected === selected && !openAtJump(view)) view.prove();
 }
 
 function title(h, about) {

@@ -1,6 +1,7 @@
 // What came of the run: the violation, its story, and how to repeat it.
 
 import {violated} from "./steptext.js";
+import {chart} from "./chance.js";
 import {said, valued} from "./query.js";
 import {el, duration, span, time, grouped, count, shown, lines} from "./text.js";
 
@@ -14,6 +15,7 @@ export function mount(root, trace, view) {
 	} else {
 		root.append(el("h2", {class: h.verdict === "valid" ? "good" : ""}, shown(h.verdict || "no verdict", 1000)));
 	}
+	if (about.chance) root.append(chart(view));
 	if (view.story) root.append(story(view));
 	if (about.commands?.length) root.append(...commands(about.commands));
 	if (about.links?.length) root.append(el("h3", {}, "Related files"), el("ul", {}, ...about.links.map(l => el("li", {}, safeLink(l)))));

@@ -1,0 +1,5 @@
+program: ./journal
+args: -verbose
+nodes: 1
+output: [{match: "^WRONG", never: no record is lost}]
+faults: {time: 3s}
