@@ -31,7 +31,7 @@ func (s *story) includeNeededSteps() {
 	var plan planOutline
 	known := json.Unmarshal(s.header.Plan, &plan) == nil
 	fewOps := known && len(plan.Ops) <= smallOps
-	if fewOps && len(plan.Faults) <= smallFaults || plan.Baseline != nil && len(plan.Faults) <= 2*smallFaults {
+	if n := len(plan.Faults); known && n <= mostFaults || fewOps && n <= smallFaults || plan.Baseline != nil && n <= 2*smallFaults {
 		s.includeAllFaults()
 	}
 	planned := map[sim.NodeID]int{} // by client; what it invokes after those are the scenario's final reads
