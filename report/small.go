@@ -2,6 +2,7 @@ package report
 
 import (
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"slices"
 
@@ -94,4 +95,19 @@ func (s *story) isToldByOutage(i int, f trace.Fault) bool {
 		return len(later) > 0 && later[0].At == t.At && (later[0].Kind == sim.KindCrash || later[0].Kind == sim.KindPause)
 	}
 	return false
+}
+
+// describeFault is the predicate of a fault's own sentence.
+func describeFault(t *telling) string {
+	switch {
+	case trace.ParseFault(t.Text).Moot:
+		return "and has no effect."
+	case t.ended == nil && nemesis.TellingOf(t.Text) == nemesis.TellSteps:
+		return "is injected."
+	case t.ended == nil:
+		return "is active from now on."
+	case t.ended.At == t.At:
+		return "is injected."
+	}
+	return fmt.Sprintf("is active until %s.", t.ended.At)
 }

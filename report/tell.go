@@ -316,17 +316,7 @@ func (s *story) predicate(all []*telling) string {
 		}
 		return t.say + "."
 	case sim.KindFault:
-		switch {
-		case trace.ParseFault(t.Text).Moot:
-			return "and has no effect."
-		case t.ended == nil && nemesis.TellingOf(t.Text) == nemesis.TellSteps:
-			return "is injected."
-		case t.ended == nil:
-			return "is active from now on."
-		case t.ended.At == t.At:
-			return "is injected."
-		}
-		return fmt.Sprintf("is active until %s.", t.ended.At)
+		return describeFault(t)
 	case sim.KindDrop:
 		deaf := collect.Map(all, func(t *telling) string { return s.name(t.Node) })
 		deaf = slices.Compact(slices.Sorted(slices.Values(deaf)))
