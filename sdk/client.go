@@ -67,6 +67,9 @@ type Result struct {
 // error leaves the outcome unknown, which is always safe. Wrap it to keep the cause: fmt.Errorf("%w: %w", sdk.ErrRefused, err).
 var ErrRefused = errors.New("refused")
 
+// ErrAborted marks a write that was rolled back. Unlike a refused one it is not retried, so a read that ever sees it is a violation.
+var ErrAborted = errors.New("aborted")
+
 // Serve calls perform for each operation, in a goroutine of its own, with a context that ends at the spec's timeout. perform makes one
 // attempt: retrying a write whose outcome is unknown could apply it twice. It returns errors.ErrUnsupported for a kind that it lacks.
 //
@@ -94,7 +97,7 @@ type (
 	response struct {
 		Result
 		ID      int    `json:"id"`
-		Outcome string `json:"outcome"` // ok, fail, info or unsupported
+		Outcome string `json:"outcome"` // ok, fail, aborted, info or unsupported
 		Error   string `json:"error,omitempty"`
 	}
 )
@@ -131,6 +134,8 @@ func newResponse(id int, result Result, err error) response {
 		return response{ID: id, Outcome: "ok", Result: result}
 	case errors.Is(err, ErrRefused):
 		return response{ID: id, Outcome: "fail", Error: err.Error()}
+	case errors.Is(err, ErrAborted):
+		return response{ID: id, Outcome: "aborted", Error: err.Error()}
 	case err == errors.ErrUnsupported: // not errors.Is: a failed system call may wrap it
 		return response{ID: id, Outcome: "unsupported"}
 	}

@@ -17,6 +17,7 @@ func TestErrorsDecideTheOutcome(t *testing.T) {
 		`{"id": 3, "kind": "hangs", "timeout": 10}`: `{"id":3,"outcome":"info","error":"context deadline exceeded"}`,
 		`{"id": 4, "kind": "wraps"}`:                `{"id":4,"outcome":"info","error":"fsync: unsupported operation"}`,
 		`{"id": 5, "kind": "scan"}`:                 `{"id":5,"outcome":"unsupported"}`,
+		`{"id": 6, "kind": "conflicts"}`:            `{"id":6,"outcome":"aborted","error":"aborted: deadlock"}`,
 	} {
 		var out strings.Builder
 		err := serve(strings.NewReader(request), &out, func(ctx context.Context, op Op) (Result, error) {
@@ -25,6 +26,8 @@ func TestErrorsDecideTheOutcome(t *testing.T) {
 				return Result{Value: op.Key}, nil
 			case "refused":
 				return Result{}, fmt.Errorf("%w: not the leader", ErrRefused)
+			case "conflicts":
+				return Result{}, fmt.Errorf("%w: deadlock", ErrAborted)
 			case "hangs":
 				<-ctx.Done()
 				return Result{}, ctx.Err()

@@ -199,8 +199,8 @@ func (m *clientMachine) attempt(p *sim.Proc, node sim.NodeID, r *workload.Reques
 		switch response.Outcome {
 		case "ok":
 			return workload.Reply{Outcome: sim.OK, Result: response.Result, Text: "ok"}
-		case "fail":
-			return workload.Reply{Outcome: sim.Fail, Text: response.Error}
+		case "fail", "aborted":
+			return workload.Reply{Outcome: sim.Fail, Text: response.Error, Aborted: response.Outcome == "aborted"}
 		case "unsupported":
 			m.run.Abort(m.world.errorAt("clients.program", "it does not support the operation %s of %s; implement it, or list the supported ones, "+
 				"for example: operations: [get, put]", r.Kind, r.Model))

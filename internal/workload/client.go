@@ -109,7 +109,7 @@ func (c *Client) Call(r Request) (Result, sim.Outcome) {
 		case reply.Outcome == sim.Info && (!o.ReadOnly || cs.Sticky):
 			op.Info()
 			return Result{}, sim.Info
-		case cs.Sticky || c.proc.Elapsed() >= c.deadline:
+		case reply.Aborted || cs.Sticky || c.proc.Elapsed() >= c.deadline:
 			op.Fail()
 			return Result{}, sim.Fail
 		}

@@ -90,6 +90,8 @@ type Reply struct {
 	Outcome sim.Outcome // OK, Fail (it had no effect, and will have none) or Info
 	Result  Result      // if OK
 	Text    string      // the response or error, for the report of a client that is never served
+	// Aborted ends an operation that failed. A retry would write the same values, and so hide a rollback that left some behind.
+	Aborted bool
 	// Misrouted is set if a healthy node sent the client to an address where nobody listens. Other nodes may hide that from this
 	// client, but not from one that knows only this node, so the client returns there until it ends.
 	Misrouted bool

@@ -165,6 +165,11 @@ func (t flakyTransport) Attempt(_ sim.NodeID, _ *Operation, r *Request) Reply {
 		case 3:
 			run.World.At(run.World.Now().Add(3*time.Second), func() { t.store.apply(&request) })
 			return Reply{Outcome: sim.Info}
+		case 4:
+			if t.store.bug == "keeps aborted" {
+				t.store.apply(r)
+			}
+			return Reply{Outcome: sim.Fail, Aborted: true}
 		}
 	}
 	if t.store.bug == "refuses "+r.Kind {
@@ -252,6 +257,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{models: "lock", lease: time.Millisecond, claimed: 1 << 30}: `mutual exclusion violated`,
 		{models: "keys bank", bug: "half"}:                          `"bank: no money is created or lost"`,
 		{models: "keys", bug: "refuses delete"}:                     `"clients are served".*: delete d\d`,
+		{models: "rw-register", bug: "keeps aborted"}:               `G1a`,
 	} {
 		s, seen := sys.scenario(t), ""
 		for seed := range uint64(10) {
