@@ -85,6 +85,8 @@ func describeEvent(t *trace.Reader, j *chance.Jump) (string, error) {
 		case j.Step > j.FromStep+1:
 		case step.Kind == sim.KindDeliver:
 			events = append(events, fmt.Sprintf("%s receives %s from %s", h.Name(step.Node), step.Text, h.Name(step.Peer)))
+		case step.Kind == sim.KindTimer:
+			events = append(events, fmt.Sprintf("%s's timer %s fires", h.Name(step.Node), step.Text))
 		default:
 			events = append(events, strings.TrimSpace(fmt.Sprintf("%s %s %s", h.Name(step.Node), step.Kind, step.Text)))
 		}
