@@ -6,10 +6,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/stacks"
 )
@@ -39,7 +39,7 @@ func (a *app) stacksCommand() *cobra.Command {
 	}
 	which := newChoice(c, "replay", "this file")
 	step := newOption(c, "step", "K", "stop after this step (default: the end of the run)", ordinal("step"))
-	at := newOption(c, "at", "TIME", "stop at this virtual time, such as 4.5s", span)
+	at := newOption(c, "at", "TIME", "stop at this virtual time, such as 4.5s", inclusiveTime)
 	of := newOption(c, "of", "K", "show the stacks of the writes, syncs, sends and log lines behind this step", ordinal("step"))
 	calls := newFlag(c, "calls", "show the stacks of all writes, syncs, sends and log lines")
 	suspects := newFlag(c, "suspects", "show only the goroutines that may explain a hang")
@@ -55,7 +55,7 @@ func (a *app) stacksCommand() *cobra.Command {
 			return err
 		}
 		q := stackQuery{runner: &runner{app: a}, node: node.value, pattern: pattern.value, all: all.value, asJSON: asJSON.value}
-		q.limit = stacks.Limit{Step: step.value, At: clock.Time(at.value)}
+		q.limit = stacks.Limit{Step: step.value, At: at.value}
 		if err := q.from(which, args); err != nil {
 			return err
 		}
@@ -104,7 +104,7 @@ func (q *stackQuery) checkLimit(shot *stacks.Snapshot) error {
 	switch {
 	case q.limit.Step > shot.Step:
 		return fmt.Errorf("--step: the run ends with step %d; choose an earlier step, or omit the flag", shot.Step)
-	case q.limit.At > shot.At:
+	case q.limit.At.Sub(shot.At) >= time.Millisecond: // see inclusiveTime
 		return fmt.Errorf("--at: the run ends at %s; choose an earlier time, or omit the flag", shot.At)
 	}
 	return nil
