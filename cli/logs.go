@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -57,24 +58,35 @@ in panics. Colors are removed, and other control characters are escaped. A trace
 			return err
 		}
 		defer source.close()
-		// A workload program runs on one more machine, after the clients.
-		names := source.nodeNames(source.plan.Nodes + source.plan.Clients + 1)
-		for _, name := range nodes.value {
-			if name != names[len(names)-1] {
-				if err := checkNodeName(name, names[:len(names)-1]); err != nil {
-					return err
-				}
-			}
-		}
-		p := newLogPrinter(a.stdout, names, asJSON.value)
-		defer p.flush()
-		return source.readLog(func(e runlog.Entry) {
-			if filter.Accepts(e) && (e.Kind == runlog.Output || !onlyOutput.value) {
-				p.print(e)
-			}
-		})
+		return source.printLog(filter, onlyOutput.value, asJSON.value)
 	}
 	return c
+}
+
+func (s *runSource) printLog(filter runlog.Filter, onlyOutput, asJSON bool) error {
+	names := s.nodeNames(s.plan.Nodes + s.plan.Clients)
+	// A workload runs on a machine that the plan does not list, so only the run can tell that a name is wrong. The output waits for that.
+	out, held := s.stdout, new(bytes.Buffer)
+	if slices.ContainsFunc(filter.Nodes, func(name string) bool { return !slices.Contains(names, name) }) {
+		out = held
+	}
+	p := newLogPrinter(out, names, asJSON)
+	err := s.readLog(func(e runlog.Entry) {
+		if e.Node != "" && !slices.Contains(names, e.Node) {
+			names = append(names, e.Node)
+		}
+		if filter.Accepts(e) && (e.Kind == runlog.Output || !onlyOutput) {
+			p.print(e)
+		}
+	})
+	p.flush()
+	for _, name := range filter.Nodes {
+		err = cmp.Or(err, checkNodeName(name, names))
+	}
+	if err == nil {
+		_, err = held.WriteTo(s.stdout)
+	}
+	return err
 }
 
 func nodeList(text string) (names []string, err error) {

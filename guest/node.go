@@ -5,6 +5,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/internal/unwind"
+	"github.com/seedbed-sim/seedbed/internal/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -107,6 +108,14 @@ func Start(env sim.Env) { kernel.Start(env) }
 func HasHeard(n sim.Node, from sim.NodeID) bool {
 	m := n.(*node).machine
 	return m != nil && m.HasHeard(from)
+}
+
+// DirtyPages implements volume.Mapper.
+func (n *node) DirtyPages() []volume.Page {
+	if n.process == nil || n.process.kernel == nil {
+		return nil
+	}
+	return n.process.kernel.DirtyPages()
 }
 
 // State is what readers see of a node.

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/logline"
 	"github.com/seedbed-sim/seedbed/internal/runlog"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -70,7 +71,7 @@ func TestOutputInBrowser(t *testing.T) {
 				if e.Kind == runlog.Output {
 					kind = e.Level.String()
 				}
-				want = append(want, fmt.Sprintf("%d|%s|%s", e.Step, kind, strings.ReplaceAll(e.Text, "\t", "  ")))
+				want = append(want, fmt.Sprintf("%d|%s|%s", e.Step, kind, strings.ReplaceAll(logline.TrimTime(e.Text), "\t", "  ")))
 			}
 		}
 		assert.Equal(t, want, eval[[]string](p, `[...document.querySelectorAll("`+pane+`.row:not([hidden])")].map(r => [0, 3, 4].map(n => r.children[n].textContent).join("|"))`))
@@ -102,5 +103,9 @@ func TestOutputInBrowser(t *testing.T) {
 	set("[name=window]", "checked = true")
 	eval[bool](p, "seedbed.view.look(0, 10e9), true")
 	assert.Equal(t, "0 lines", p.text(pane+"[role=status]"))
+	p.tab("Steps")
+	p.choose(log[len(log)-1].Step)
+	assert.Contains(t, p.text("[data-name=Steps] .row[aria-selected=true]:not([hidden])"), "index: creation lost")
+	assert.Contains(t, p.text("#step"), "index: creation lost")
 	assert.Zero(t, eval[int](p, "document.images.length"))
 }

@@ -4,6 +4,7 @@ package diskimage
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,7 +33,8 @@ type File struct {
 	Target string `json:"target,omitempty"` // of a symbolic link
 
 	content volume.File
-	root    string // the directory that stands for the root of its disk; see Image.Below
+	dirty   []volume.Page // of memory maps, newer than content
+	root    string        // the directory that stands for the root of its disk; see Image.Below
 }
 
 // Image is the disk of one node.
@@ -54,19 +56,28 @@ func (i Image) Below(dir string) []File {
 // Replay runs a plan, and returns the disks of its servers as they are when it ends or stops: as programs see them, or as a crash
 // that loses everything unsynced would leave them.
 func Replay(s *harness.Scenario, p nemesis.Plan, o harness.Options, durable bool) (harness.Result, []Image) {
-	var run *harness.Run
-	capturing := *s
-	capturing.Build = func(r *harness.Run) {
-		run = r
-		s.Build(r)
-	}
-	result := capturing.Run(p, o)
 	var images []Image
-	for _, id := range run.Servers() {
-		if d := run.Disk(id); d != nil {
-			images = append(images, Image{run.Name(id), Read(d, durable)})
+	capturing := *s
+	// Views is the one hook that runs after the last step, while the programs still have their memory.
+	capturing.Views = func(r *harness.Run) []harness.View {
+		for _, id := range r.Servers() {
+			if r.Disk(id) == nil {
+				continue
+			}
+			var dirty []volume.Page
+			if node, ok := r.World.Node(id).(volume.Mapper); ok && r.World.Up(id) && !durable {
+				dirty = node.DirtyPages()
+			}
+			image := Image{r.Name(id), Read(r.Disk(id), durable)}
+			for i := range image.Files {
+				f := &image.Files[i]
+				f.dirty = slices.DeleteFunc(slices.Clone(dirty), func(p volume.Page) bool { return p.Inode != f.content.Attributes().Number })
+			}
+			images = append(images, image)
 		}
+		return nil
 	}
+	result, _, _ := capturing.WithViews(p, o) // its only error is that there are no views
 	return result, images
 }
 

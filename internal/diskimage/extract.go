@@ -145,5 +145,10 @@ func (x *extraction) copyContent(f File, out *os.File) error {
 			}
 		}
 	}
+	for _, page := range f.dirty {
+		if _, err := out.WriteAt(page.Data, page.Off); err != nil {
+			return err
+		}
+	}
 	return out.Truncate(f.Size)
 }

@@ -85,9 +85,9 @@ var rules = []rule{
 	{pkg: "guest/tcp", ours: "guest/internal/inet guest/internal/tcp guest/wasi sim", linted: true},
 	{pkg: "guest/udp", ours: "guest/internal/inet guest/internal/udp guest/wasi sim", linted: true},
 	{pkg: "guest/internal/linux", linted: true},
-	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"},                                                                                                           // never WebAssembly
-	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                                                                                                                            // which only its tests import
-	{pkg: "guest", ours: "internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"}, // never WebAssembly
+	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                  // which only its tests import
+	{pkg: "guest", ours: "internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},

@@ -53,7 +53,7 @@ func FileHistory(log []Entry, node, path string) []Entry {
 	for _, e := range slices.Backward(log) {
 		switch f := e.File; {
 		case e.Node != node:
-		case e.Kind == Crash, f != nil && f.Op == fileop.Sync && (f.Path == "" || isParent(f.Path, path)):
+		case e.Kind == Crash, f != nil && f.Op == "", f != nil && f.Op == fileop.Sync && (f.Path == "" || isParent(f.Path, path)):
 			history = append(history, e)
 		case f != nil && (concerns(f.Path) || concerns(f.To)):
 			history, found = append(history, e), true

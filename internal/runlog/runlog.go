@@ -39,7 +39,7 @@ type Entry struct {
 	Kind  Kind          `json:"kind"`
 	Level logline.Level `json:"level,omitempty"` // of output
 	Text  string        `json:"text"`            // safe for a terminal
-	File  *fileop.Event `json:"file,omitempty"`  // of a disk entry
+	File  *fileop.Event `json:"file,omitempty"`  // of a disk entry; zero where a trace has cut the text or omitted events
 }
 
 // FromTrace calls visit with each entry of a trace. A trace cuts long lines, and long bursts of lines; Replay does not.
@@ -56,10 +56,9 @@ func FromTrace(t *trace.Reader, visit func(Entry)) error {
 			e := Entry{Step: s.N, At: s.At, Node: nodeName(&h, l.Node, Output), Kind: Output, Text: logline.FromTrace(l.Text)}
 			if !l.Disk {
 				e.Level = logline.LevelOf(e.Text)
-			} else if file, ok := fileop.Parse(l.Text); ok {
-				e.Kind, e.File = Disk, &file
 			} else {
-				continue // it was cut
+				file, _ := fileop.Parse(l.Text)
+				e.Kind, e.File = Disk, &file
 			}
 			visit(e)
 		}

@@ -23,6 +23,19 @@ type Watchable interface {
 	Watch(lyingSync bool) func(fileop.Event)
 }
 
+// Mapper is a node whose program may map files into its memory.
+type Mapper interface {
+	// DirtyPages returns copies of the pages with stores that the volume has not seen yet. It changes nothing.
+	DirtyPages() []Page
+}
+
+// Page is a part of a file.
+type Page struct {
+	Inode uint64 // Attributes.Number
+	Off   int64
+	Data  []byte
+}
+
 // Volume stores files under their paths: "a/b" for a file, "a/b/" for a directory. Its errors are those of package sim.
 type Volume interface {
 	// Root returns the root directory, which has no name.

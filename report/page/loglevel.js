@@ -35,3 +35,8 @@ export function levelOf(text) {
 	}
 	return 0;
 }
+
+// trimTime removes the program's own timestamp, which takes the room of the message.
+export function trimTime(text) {
+	return text.replace(/^(?:\[\d+\] )?\d[\d/:.+TZ-]*[:/][\d/:.+TZ-]*(?:[AP]M)?(?: \d\d:[\d:.]+)?\s+|^time=(?:"[^"]*"|\S+) |"(?:time|ts|@timestamp|T)":(?:"[^"]*"|[\d.]+),/, "");
+}

@@ -4,7 +4,7 @@
 import {K} from "./run.js";
 import {List} from "./list.js";
 import {Job} from "./tasks.js";
-import {levelNames, levelOf, fromTrace} from "./loglevel.js";
+import {levelNames, levelOf, fromTrace, trimTime} from "./loglevel.js";
 import {el, time, grouped, count, shown, narrow} from "./text.js";
 
 const mostLines = 1e6;
@@ -123,13 +123,13 @@ function describeStep(columns, i, text) {
 const marks = {disk: "sync", start: "boot", exit: "fact"}; // the kind of step whose mark a line has, if not its own
 
 function fillLine(row, {run, trace}, {i, node, kind, level, text, routine}) {
-	text = shown(text.replaceAll("\t", "  "), 1100);
+	const display = text => shown(text.replaceAll("\t", "  "), 1100);
 	row.className = `row line ${kind === "" ? "l-" + levelNames[level] : routine ? "dim" : "event"}`;
-	row.title = text;
+	row.title = display(text);
 	row.replaceChildren(
 		el("span", {class: "n"}, grouped(i + run.first)),
 		el("span", {class: "at"}, time(run.columns.at[i])),
 		el("span", {class: "node"}, kind === "fault" ? "–" : shown(trace.name(node), 24)),
 		el("span", {class: kind === "" ? "level" : "kind k-" + (marks[kind] ?? kind)}, kind || levelNames[level]),
-		el("span", {class: "what"}, text));
+		el("span", {class: "what"}, display(trimTime(text))));
 }

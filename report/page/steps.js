@@ -124,12 +124,14 @@ function fillStep(row, view, i, changes) {
 	const peer = columns.peer[i] !== 0 ? shown(trace.name(columns.peer[i]), 24) + " " : "";
 	const {query} = view, what = peer + (texts ? shown(changes ? texts.text : query.near(texts.text), 300) : "…");
 	const life = kind === K.boot ? `incarnation ${columns.life[i]} ` : "";
+	// A sync and a crash have no text of their own that names a file.
+	const files = kind === K.sync || kind === K.crash ? texts?.logs.filter(l => l.disk).map(l => l.text).join("; ") : "";
 	const parts = [
 		el("span", {class: "n"}, grouped(i + run.first)),
 		el("span", {class: "at"}, time(columns.at[i])),
 		el("span", {class: "node"}, columns.node[i] === 0 ? "–" : shown(trace.name(columns.node[i]), 24)),
 		el("span", {class: "kind k-" + (kinds[kind] ?? "other")}, (kinds[kind] ?? "?") + (run.again[i] ? " again" : "")),
-		el("span", {class: "what"}, ...query.mark(life + what), ...(changes || !texts ? [] : beyond(query, texts))),
+		el("span", {class: "what"}, ...query.mark(files ? shown(files, 300) : life + what), ...(changes || !texts ? [] : beyond(query, texts))),
 	];
 	const changed = texts?.changes ?? [];
 	if (changes) parts.push(el("span", {class: "changed"}, changed.length > 0 ? changed.slice(0, 8).map(c => shown(changeText(c), 160)).join(", ") + (changed.length > 8 ? ` and ${changed.length - 8} more` : "") : ""));

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"syscall"
 	"time"
 )
 
@@ -22,6 +23,10 @@ func misbehave() {
 	os.WriteFile("doomed", []byte("12345"), 0o644)
 	os.Truncate("doomed", 2)
 	os.Remove("doomed")
+	mapped, _ := os.Create("mapped")
+	mapped.Truncate(6)
+	memory, _ := syscall.Mmap(int(mapped.Fd()), 0, 6, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	copy(memory, "stored")
 	time.Sleep(5 * time.Second)
 	os.Exit(3)
 }

@@ -169,6 +169,22 @@ func (s *addressSpace) writeBackMapping(m *mapping, e volume.Extent) {
 	}
 }
 
+// DirtyPages returns copies of the pages of the disk that a write-back would write now.
+func (p *Process) DirtyPages() (pages []volume.Page) {
+	for _, m := range p.files.maps.mappings {
+		if m.clean == nil || m.file.Mount.Kind != vfs.Disk {
+			continue
+		}
+		_, size := m.overlap(volume.Extent{End: m.file.Size()})
+		for at := int64(0); at < size; at += linux.PageSize {
+			if now := m.memory[at:min(at+linux.PageSize, size)]; !bytes.Equal(now, m.cleanPage(at)[:len(now)]) {
+				pages = append(pages, volume.Page{Inode: m.file.Number, Off: m.offset + at, Data: slices.Clone(now)})
+			}
+		}
+	}
+	return pages
+}
+
 // showStores copies the bytes of a page that another mapping has changed. It keeps this one's own stores to the page.
 func (m *mapping) showStores(now, was []byte, off int64) {
 	from, to := m.overlap(volume.Extent{Off: off, End: off + int64(len(now))})
