@@ -68,7 +68,7 @@ It never overwrites anything, and rewrites symbolic links so that they stay insi
 			q.at = &at.value
 		}
 		if node.given {
-			if err := checkNodeName(node.value, q.nodes); err != nil {
+			if err := checkNodeName("server", node.value, q.nodes); err != nil {
 				return err
 			}
 			q.nodes = []string{node.value}

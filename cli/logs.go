@@ -81,7 +81,7 @@ func (s *runSource) printLog(filter runlog.Filter, onlyOutput, asJSON bool) erro
 	})
 	p.flush()
 	for _, name := range filter.Nodes {
-		err = cmp.Or(err, checkNodeName(name, names))
+		err = cmp.Or(err, checkNodeName("node", name, names))
 	}
 	if err == nil {
 		_, err = held.WriteTo(s.stdout)

@@ -84,9 +84,9 @@ func (s *runSource) nodeNames(n int) []string {
 	return names
 }
 
-func checkNodeName(name string, names []string) error {
+func checkNodeName(noun, name string, names []string) error {
 	if !slices.Contains(names, name) {
-		return fmt.Errorf("--node: the run has no node %q; choose one of %s", name, listSome(names))
+		return fmt.Errorf("--node: the run has no %s %q; choose one of %s", noun, name, listSome(names))
 	}
 	return nil
 }

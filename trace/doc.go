@@ -25,6 +25,8 @@
 // Between the last frame and the tail, the trace of real programs has blocks with their TCP and UDP packets. Only the tail refers to them,
 // so readers that know nothing of them read the file all the same.
 //
+// A file event of a real program is stored as a log line whose node is complemented.
+//
 // A text is stored as a template, in which decimal numbers are blanks, and the numbers, each as the difference from the
 // number that stood in the same blank before: "AppendEntries{Term:7 Prev:41}" repeated with Prev:42 costs three bytes
 // before compression. (The idea is that of CLP, Rodrigues, Luo and Yuan, OSDI 2021, section 3; the differences are ours.)
