@@ -78,7 +78,9 @@ type Run struct {
 func (r Run) Record(t testing.TB) []byte {
 	var file bytes.Buffer
 	recorder, err := trace.NewRecorder(&file, trace.Header{
-		Seed: r.Seed, Scenario: "conversations", Names: map[sim.NodeID]string{Client: "c1"}, Plan: []byte(`{"nodes":1,"clients":1}`),
+		Seed: r.Seed, Scenario: "conversations", Names: map[sim.NodeID]string{Client: "c1"},
+		Plan: []byte(`{"format": 2, "scenario": "conversations", "seed": "0", "nodes": 1, "clients": 1, "duration": "5m",
+			"link": {"latency": "constant", "min": "10ms"}, "disk": {}, "faults": [], "ops": []}`),
 	})
 	require.NoError(t, err)
 	link := netsim.Link{Latency: netsim.Latency{Shape: netsim.Constant, Min: Latency}}
