@@ -24,7 +24,7 @@ import (
 
 func (a *app) diffCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "diff SCENARIO --seed N [--nodes N] | --plan FILE [--without K] | TRACE TRACE [--report FILE] [--json]",
+		Use:   "diff SCENARIO --seed N [--nodes N] [--against REV] | --plan FILE [--without K] | TRACE TRACE [--report FILE] [--json]",
 		Short: "Compare a run with and without a fault, and show where they diverge.",
 		Long: `Run one seed or plan twice, with and without some of its faults, and show where the runs diverge: the first step that
 differs, and when the difference reaches each node. Everything else stays the same, since packet delays and losses, disk

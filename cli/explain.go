@@ -20,7 +20,7 @@ import (
 
 func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "explain SCENARIO --seed N [--nodes N] | --plan FILE | TRACE [--value V] [--branches N] [--report FILE] [--json]",
+		Use:   "explain SCENARIO --seed N [--nodes N] [--against REV] | --plan FILE | TRACE [--value V] [--branches N] [--report FILE] [--json]",
 		Short: "Explain the causes of a violation, or the origin of a value.",
 		Long: `Run one seed or plan, or read a trace of any scenario, and explain its violation in sentences. The explanation lists the
 operations that expose the violation, or the causally earlier events on the same key or entry. It adds the outages,

@@ -11,7 +11,7 @@ import (
 
 func (a *app) planCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "plan SCENARIO --seed N [--nodes N] [--json]",
+		Use:   "plan SCENARIO --seed N [--nodes N] [--against REV] [--json]",
 		Short: "Print the cluster, faults and workload of a seed.",
 		Long: a.fill(`Print the plan of a seed: the cluster, its links and disks, the fault schedule and the client operations. You can edit
 the JSON form and run it with "{me} run --plan". A saved plan stays valid in later builds, where the same seed may

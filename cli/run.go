@@ -28,7 +28,7 @@ import (
 
 func (a *app) runCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "run SCENARIO --seed N [--nodes N] | --plan FILE|DIR [--until-step K] [--stacks] [--trace FILE] [--report FILE] [--json]",
+		Use:   "run SCENARIO --seed N [--nodes N] [--against REV] | --plan FILE|DIR [--until-step K] [--stacks] [--trace FILE] [--report FILE] [--json]",
 		Short: "Run and check one seed, one plan or a directory of plans.",
 		Long: `Run one seed, or a plan from a file, and check its properties. A failing run is rerun twice, with a trace and a hash of
 all state. If the runs are identical, the failure is printed with the steps that led to it; otherwise a determinism

@@ -21,7 +21,7 @@ import (
 
 func (a *app) shrinkCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "shrink SCENARIO --seed N [--nodes N] | --plan FILE [--runs R] [--out FILE] [--workers N] [--json]",
+		Use:   "shrink SCENARIO --seed N [--nodes N] [--against REV] | --plan FILE [--runs R] [--out FILE] [--workers N] [--json]",
 		Short: "Minimize the plan of a failing run.",
 		Long: fmt.Sprintf(`Search for a smaller plan that violates the same property as a failing seed or plan: first with fewer faults,
 operations, nodes and clients, then with simpler numbers. The result depends only on the plan and the limit on runs

@@ -27,7 +27,7 @@ const defaultSeeds = 3000
 
 func (a *app) sweepCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "sweep [SCENARIO…] [--seeds A-B,C | --for TIME] [--seed-from COMMIT] [--part K/N] [--first[=REGEXP]] [--nodes N] [--workers N] [--findings DIR] [--tally FILE] [--junit FILE] [-v] [--json]",
+		Use:   "sweep [SCENARIO…] [--seeds A-B,C | --for TIME] [--seed-from COMMIT] [--part K/N] [--first[=REGEXP]] [--nodes N] [--against REV] [--workers N] [--findings DIR] [--tally FILE] [--junit FILE] [-v] [--json]",
 		Short: "Run scenarios with many seeds and summarize the results.",
 		Long: a.fill(fmt.Sprintf(`Run the named scenarios, or all of them, with many seeds on all cores, and summarize the results. A name selects a
 scenario or a family: "raft" selects raft/kv, raft/log and so on. Suffixes change the size or the fault mix:
