@@ -57,6 +57,8 @@ cannot reproduce step by step is rejected.`,
 			title, views, err = a.viewsOfSeed(sized(args), seed.value)
 		case c.Flags().Changed("nodes"):
 			err = errors.New("--nodes applies to a seed, not to a trace")
+		case c.Flags().Changed("against"):
+			err = errors.New("--against applies to a seed, not to a trace")
 		case len(args) != 1:
 			err = fmt.Errorf("state takes one trace, or a scenario and --seed N, not %d arguments", len(args))
 		default:

@@ -48,7 +48,9 @@ func (s *shrinking) resetSettings() {
 	reset := func(names ...string) bool {
 		p := s.plan
 		p.Settings = maps.Clone(p.Settings)
-		maps.DeleteFunc(p.Settings, func(name, _ string) bool { return slices.Contains(names, name) })
+		for _, name := range names {
+			delete(p.Settings, name)
+		}
 		return s.try(1, func(int) Plan { return p }) == 0
 	}
 	if names := slices.Sorted(maps.Keys(s.plan.Settings)); !reset(names...) {

@@ -68,21 +68,6 @@ func (s *story) circumstances() {
 	}
 }
 
-// mostActions is how many upgrades and actions of operators a story tells, outcomes included.
-const mostActions = 8
-
-// tellActions chooses the latest upgrades and actions of operators. Their effects last, so that even early ones may matter.
-func (s *story) tellActions() {
-	told := 0
-	for _, t := range slices.Backward(s.steps) {
-		if t.Kind == sim.KindFault && t.N < s.end && told < mostActions &&
-			nemesis.TellingOf(t.Text) == nemesis.TellAction && !trace.ParseFault(t.Text).Moot {
-			t.told = true
-			told++
-		}
-	}
-}
-
 // part is from when to when a story tells of a node; zeros if it does not.
 type part struct{ first, last uint64 }
 
