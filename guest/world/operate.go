@@ -31,6 +31,7 @@ type operator struct {
 	client *tcp.Client
 
 	queue     []Operate // its head is under way; all name a node
+	changed   []*Group  // by its actions so far
 	steps     uint64    // counts progress
 	lastReply string    // what the action under way is waiting for
 }
@@ -193,8 +194,9 @@ func (o *operator) perform(action string, n *nodeState) bool {
 		o.remove(action, n)
 	case replaceEffect:
 		remove, join := o.world.partsOf(a)
+		followsChanges := slices.Contains(o.changed, n.group)
 		o.perform(remove, n)
-		o.awaitStaleRequests(n)
+		o.awaitSafeRejoin(n, followsChanges)
 		o.perform(join, n)
 	default:
 		if !o.askInTurn(action, n) {
@@ -202,6 +204,7 @@ func (o *operator) perform(action string, n *nodeState) bool {
 		}
 	}
 	o.steps++
+	o.changed = append(o.changed, n.group)
 	o.countSuccess(action)
 	return true
 }
@@ -255,16 +258,19 @@ func (o *operator) remove(action string, n *nodeState) {
 	o.run.World.At(o.run.World.Now(), func() { o.terminate(n, func() bool { return n.held }) })
 }
 
-// awaitStaleRequests waits until no attempt to remove a node can take effect any more. One that was held up in a paused member, or in
-// a connection between two, would otherwise remove the node after it has joined again.
-func (o *operator) awaitStaleRequests(n *nodeState) {
-	wait := retryInterval
-	if n.inDoubt {
-		settled := o.run.QuietFrom().Add(longestBackoff(o.run.Plan))
-		wait = max(settled.Sub(o.run.World.Now()), 0) + defaultActionTimeout
+// settlingTime is how long a healthy cluster gets to tell all members of its configuration.
+const settlingTime = 20 * time.Second
+
+// awaitSafeRejoin waits until a removed node may return with an empty disk. That is after the faults in two cases. An attempt to remove
+// it may be held up in a member, and would remove it again. Or a member may lag by several changes: a quorum of its old configuration
+// need not intersect the current one's except in this node, which would vote for it, having forgotten its log.
+func (o *operator) awaitSafeRejoin(n *nodeState, followsChanges bool) {
+	o.client.Sleep(retryInterval)
+	settled := o.run.QuietFrom().Add(longestBackoff(o.run.Plan) + settlingTime)
+	for (n.inDoubt || followsChanges) && o.run.World.Now() < settled {
+		o.steps++ // this wait is not the cluster's fault
+		o.client.Sleep(time.Second)
 	}
-	o.lastReply = "a request to remove it may still be under way"
-	o.client.Sleep(wait)
 }
 
 // insist repeats an action's request until it succeeds.

@@ -36,13 +36,13 @@ func act(action string, id sim.NodeID) Operate { return Operate{nemesis.Target{N
 
 func TestMembersJoinLeaveAndAreReplaced(t *testing.T) {
 	s := openFleet(t, operated)
-	r, lines := runLogged(t, s, planOf(s, act("join", 4), act("remove", 1), act("replace", 2), act("learn", 5), act("promote", 5),
+	r, lines := runLogged(t, s, planOf(s, act("replace", 2), act("join", 4), act("remove", 1), act("learn", 5), act("promote", 5),
 		act("snapshot", 3), act("reload", 2)))
 	assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
 	assertInOrder(t, lines,
-		"n1: serves /join/n4", "n3: serves /join/n4", "n4: starts on an empty disk with -peers n1,n2,n3,n4 -status 200",
-		"n3: serves /remove/n1/at/n3",
-		"n3: serves /remove/n2/at/n3", "n3: serves /join/n2", "n2: starts on an empty disk with -peers n3,n4,n2 -status 404 -status 200",
+		"n3: serves /remove/n2/at/n3", "n3: serves /join/n2", "n2: starts on an empty disk with -peers n1,n3,n2 -status 404 -status 200",
+		"n1: serves /join/n4", "n2: serves /join/n4", "n4: starts on an empty disk with -peers n1,n2,n3,n4 -status 200",
+		"n2: serves /remove/n1/at/n2",
 		"n5: ready", "n2: serves /learn/n5", "n2: serves /promote/n5", "n3: serves /snapshot", "n2: got hangup")
 	log := strings.Join(lines, "\n")
 	assert.Equal(t, 1, strings.Count(log, "n1: starts"), "a removed node stays stopped")
@@ -67,6 +67,15 @@ func TestARemovalInDoubtDelaysTheJoin(t *testing.T) {
 		assert.EqualValues(t, 1, r.Contents.Get("actions: replace"))
 		assert.Equal(t, delayed, r.Virtual > s.End(p), status)
 	}
+}
+
+func TestAReplacementAfterOtherChangesRejoinsOnceFaultsAreOver(t *testing.T) {
+	s := openFleet(t, operated)
+	p := planOf(s, act("join", 4), act("replace", 2))
+	r, _ := runLogged(t, s, p)
+	assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
+	assert.EqualValues(t, 1, r.Contents.Get("actions: replace"))
+	assert.Greater(t, time.Duration(r.Virtual), p.Duration+settlingTime)
 }
 
 func TestAChangeThatNeverCompletesIsAViolation(t *testing.T) {
