@@ -10,9 +10,12 @@ import (
 )
 
 const (
-	rateSchedules = 6  // on which a candidate that has failed is measured
-	batchSize     = 4  // candidates that are run at once; fixed, so that the result does not depend on the workers
-	tidyRuns      = 80 // for clients, optional fields and numbers, which make a plan easier to read but explain little
+	rateSchedules = 6 // on which a candidate that has failed is measured
+	batchSize     = 4 // candidates that are run at once; fixed, so that the result does not depend on the workers
+
+	// Clients, optional fields and numbers make a plan easier to read, but explain little. They get tidyRuns runs, or as many as
+	// have tidySteps steps in all if the runs are short.
+	tidyRuns, tidySteps = 80, 1_000_000
 
 	// An item stays once it is this likely to be needed.
 	needed = 0.9
@@ -43,7 +46,7 @@ func (t *trials) shrinkProgram() {
 	if faults > 1 && len(t.smallest.Plan.Ops) < ops { // fewer operations may need fewer faults
 		s.dropItems(faultList)
 	}
-	t.budget = min(t.budget, t.runs+tidyRuns)
+	t.budget = min(t.budget, t.runs+max(tidyRuns, int(tidySteps/(t.smallest.Steps+1))))
 	t.smallest.Plan.Shrink(failedAt(t.smallest), s.findTidier)
 	t.smallest.Plan.Simplify(failedAt(t.smallest), s.findTidier)
 }
