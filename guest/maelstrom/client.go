@@ -205,5 +205,5 @@ func (c *Cluster) describeWait() string {
 	if one.lacking != "" && c.workload.Probing(number) {
 		return fmt.Sprintf("no %s has succeeded on any node, even without faults: %s", one.lacking, one.refusal)
 	}
-	return fmt.Sprintf("%s is not served: %s; it retries %s", one.name, one.describeReply(), request)
+	return fmt.Sprintf("%s is not served: %s; its %s does not succeed", one.name, one.describeReply(), request)
 }

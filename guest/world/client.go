@@ -212,7 +212,7 @@ func (w *World) describeUnserved(r *harness.Run, clients *workload.Clients) stri
 	}
 	slices.Sort(symptoms) // which node the client tried last is chance
 	r.Diagnose(harness.Diagnosis{Symptom: strings.Join(slices.Compact(symptoms), " | ")})
-	return fmt.Sprintf("c%d is not served: %s; it retries %s", number, cmp.Or(strings.Join(list, "; "), "it has no response yet"), request)
+	return fmt.Sprintf("c%d is not served: %s; its %s does not succeed", number, cmp.Or(strings.Join(list, "; "), "it has no response yet"), request)
 }
 
 // describeOtherPorts points to a wrong port in the spec: the program listens, but elsewhere.

@@ -2,6 +2,7 @@ package world
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -61,10 +62,23 @@ func TestFaultsStrikeTheClientMachine(t *testing.T) {
 	assert.Positive(t, struck)
 }
 
+func TestTheClientProgramPerformsActions(t *testing.T) {
+	s := openLines(t, "", linesClient+"\noperators: {compact: {client: true}}\noutput: [{match: 'operator: compact n1 through n1', fact: Compacted}]")
+	var succeeded, printed int64
+	for seed := range uint64(4) {
+		r := s.RunSeed(seed, harness.Options{})
+		require.Equal(t, checkers.Valid, r.Verdict, "seed %d: %s: %s", seed, r.Property, r.Detail)
+		succeeded += r.Coverage.Get(actionSucceeds("compact"))
+		printed += r.Coverage.Get(ruleMatches(Line{path: "output[0]", Match: Pattern{regexp.MustCompile("operator: compact n1 through n1")}}))
+	}
+	assert.Positive(t, succeeded)
+	assert.Equal(t, succeeded, printed)
+}
+
 func TestMistakesOfAClientProgramAreReported(t *testing.T) {
 	for bug, want := range map[string]string{
 		"panics":  `"the client program keeps running": it exited with code 2 after printing: panic: no connection`,
-		"hangs":   `"clients are served": .*n1: the client program has not returned after 2s; it retries get d1`,
+		"hangs":   `"clients are served": .*n1: the client program has not returned after 2s; its get does not succeed`,
 		"asserts": `"the client is sane": .*main.go:\d+, in main.perform: \{"kind":`,
 	} {
 		r := openLines(t, "", linesClient+" "+bug).RunSeed(1, harness.Options{})

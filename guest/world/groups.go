@@ -256,11 +256,14 @@ func (w *World) aliases() map[string][]sim.NodeID {
 
 // nodeNames returns the scenario's Names.
 func (w *World) nodeNames() func(p nemesis.Plan) map[sim.NodeID]string {
-	if w.Maelstrom.Workload != "" || w.isPlain() {
+	if w.Maelstrom.Workload != "" || w.isPlain() && w.Clients.Program == "" {
 		return w.maelstromNames()
 	}
 	return func(p nemesis.Plan) map[sim.NodeID]string {
 		byID := map[sim.NodeID]string{}
+		if w.Clients.Program != "" && len(w.Clients.Faults) == 0 {
+			byID[p.ClientNode(p.Clients)+1] = clientName
+		}
 		for i, n := range w.Nodes {
 			byID[sim.NodeID(i+1)] = n.Name
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -322,7 +323,8 @@ const defaultActionTimeout = 5 * time.Second
 func (o *operator) attempt(action string, n *nodeState, via sim.NodeID) (result sim.Outcome, reply string) {
 	w, a := o.world, o.world.Operators[action]
 	if a.Client {
-		return o.askClient(o.proc, action, n.id, via)
+		reply := stateOf(o.run).machine.attempt(o.proc, via, &workload.Request{Model: "operator", Kind: action, Key: n.name})
+		return reply.Outcome, reply.Text
 	}
 	request, err := w.buildActionRequest(a, n.launch, via)
 	if err != nil { // a setting has made it invalid

@@ -23,8 +23,6 @@ type roster struct {
 	leastVoters map[*Group]int // of any configuration so far, which a node that lags may still have
 
 	operators [len(operatorNames)]*operator // nil if the world has no actions
-	// askClient has the clients' program perform an action, by a request to via. It is nil without such a program.
-	askClient func(p *sim.Proc, action string, subject, via sim.NodeID) (result sim.Outcome, reply string)
 }
 
 // membership is a node's relation to its group. While it is joining or leaving, the group may or may not count it.

@@ -27,7 +27,7 @@ type Client struct {
 	consumer consumer
 	credit   int // so many more final reads count as progress: a queue that never empties must not keep a run going
 
-	latest    Request
+	latest    string                // kind of operation
 	replies   map[sim.NodeID]string // the latest of each node
 	misrouted map[route]bool        // by the latest attempt
 	pinned    bool                  // it waits for the current node to stop misrouting
@@ -93,7 +93,7 @@ func (c *Client) Call(r Request) (Result, sim.Outcome) {
 	}
 	op := c.proc.Op(shown)
 	id, _ := op.Number() // a client syncs nothing, so its operations begin at once
-	cs.records[id], c.latest = rec, r
+	cs.records[id], c.latest = rec, r.Kind
 	for {
 		rec.session, rec.node = c.session, c.node
 		reply := c.transport.Attempt(c.node, o, &r)

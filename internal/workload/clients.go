@@ -84,8 +84,8 @@ type Response struct {
 	Text string
 }
 
-// Unserved returns the number of a client that is not served, with the request that it retries, and its responses.
-func (cs *Clients) Unserved() (client int, request string, responses []Response) {
+// Unserved returns the number of a client that is not served, with the kind of operation that it retries, and its responses.
+func (cs *Clients) Unserved() (client int, kind string, responses []Response) {
 	for _, c := range cs.list {
 		if c == nil || c.served {
 			continue
@@ -95,7 +95,7 @@ func (cs *Clients) Unserved() (client int, request string, responses []Response)
 				responses = append(responses, Response{id, text})
 			}
 		}
-		return c.Number, c.latest.String(), responses
+		return c.Number, c.latest, responses
 	}
 	return 0, "", nil
 }

@@ -256,7 +256,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{models: "lock", bug: "reuses"}:                             `nonmonotonic fencing token`,
 		{models: "lock", lease: time.Millisecond, claimed: 1 << 30}: `mutual exclusion violated`,
 		{models: "keys bank", bug: "half"}:                          `"bank: no money is created or lost"`,
-		{models: "keys", bug: "refuses delete"}:                     `"clients are served".*: delete d\d`,
+		{models: "keys", bug: "refuses delete"}:                     `"clients are served".*: delete\n`,
 		{models: "rw-register", bug: "keeps aborted"}:               `G1a`,
 	} {
 		s, seen := sys.scenario(t), ""
