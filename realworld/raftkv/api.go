@@ -34,6 +34,7 @@ func newAPI(s *store) http.Handler {
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, r *http.Request) {
 		json.NewEncoder(w).Encode(s.raft.Stats())
 	})
+	handleOperators(mux, s.raft)
 	return mux
 }
 
