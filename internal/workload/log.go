@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -234,24 +235,38 @@ func resumeConsumer(c *Client, r Request) bool {
 	return true
 }
 
-// readLogs reads each log from its start until nothing more comes, with the first suitable operation that the system offers.
+// readLogs makes the final reads, with the first suitable operation that the system offers.
 func readLogs(c *Client, keys []string) {
 	kinds := slices.DeleteFunc([]string{"read", "poll", "watch"}, func(kind string) bool { return !c.workload.Offers(kind) })
-	for _, key := range keys {
-		for next, more := int64(0), len(kinds) > 0; more; {
-			r := c.workload.Operation(kinds[0]).Request(nemesis.Op{Key: key})
-			r.Offset = next
-			result := c.CallUntilOK(r)
-			next = max(next, result.Oldest)
-			for _, record := range result.Records {
-				next = max(next, record.Offset+1)
-			}
-			if more = next > r.Offset; more {
-				c.Sleep(retryPause / 10) // a log that never ends must let time pass
-			}
-		}
+	if len(kinds) == 0 {
+		return
+	}
+	size := 1
+	if c.clients.BatchLogs {
+		size = max(1, len(keys))
+	}
+	for batch := range slices.Chunk(keys, size) {
+		positions := collect.Map(batch, func(key string) Position { return Position{Key: key} })
 		if c.workload.Offers("committed") {
-			c.CallUntilOK(Request{Kind: "committed", Key: key})
+			c.CallUntilOK(newBatch("committed", positions))
+		}
+		for readPage(c, kinds[0], positions) {
+			c.Sleep(retryPause / 10) // a log that never ends must let time pass
 		}
 	}
+}
+
+// readPage reads on from the positions, advances them, and reports whether any has moved.
+func readPage(c *Client, kind string, positions []Position) bool {
+	before := slices.Clone(positions)
+	r := newBatch(kind, before)
+	prepareRead(&r, "")
+	result := c.CallUntilOK(r)
+	positions[0].Offset = max(r.Offset, result.Oldest)
+	for _, record := range result.Records {
+		if i := slices.IndexFunc(positions, func(p Position) bool { return p.Key == record.Key }); i >= 0 {
+			positions[i].Offset = max(positions[i].Offset, record.Offset+1)
+		}
+	}
+	return !slices.Equal(before, positions)
 }
