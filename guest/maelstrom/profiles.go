@@ -29,6 +29,7 @@ type profile struct {
 // alias is the name of an operation in plans. Plans keep the names of Maelstrom's workloads.
 type alias struct {
 	name, of string
+	weight   int
 	keyless  bool
 }
 
@@ -37,19 +38,19 @@ const eventual = "eventual"
 // keys are numbers, as Maelstrom has them. Logs have the same as strings.
 var keys = []string{"1", "2", "3", "4"}
 
-var keylessAddAndRead = []alias{{"add", "add", true}, {"read", "read", true}}
+var keylessAddAndRead = []alias{{"add", "add", 1, true}, {"read", "read", 1, true}}
 
 var profiles = []*profile{
 	{
 		name: "broadcast", base: workload.Set, level: eventual, clients: 1, topology: true,
-		messages: broadcastMessages, drawn: []alias{{"broadcast", "add", true}, {"read", "read", true}},
+		messages: broadcastMessages, drawn: []alias{{"broadcast", "add", 1, true}, {"read", "read", 1, true}},
 	},
 	{name: "echo", base: workload.Echo, clients: 1, messages: echoMessages, adapt: spellEchoes},
 	{name: "g-counter", base: workload.Counter, level: eventual, clients: 1, messages: counterMessages, drawn: keylessAddAndRead, adapt: drawDeltasFrom(0)},
 	{name: "g-set", base: workload.Set, level: eventual, clients: 1, messages: setMessages, drawn: keylessAddAndRead},
 	{
 		name: "kafka", base: workload.Log, clients: 2, messages: kafkaMessages, adapt: adaptKafka,
-		drawn: []alias{{"send", "append", false}, {"poll", "poll", true}, {"assign", "committed", false}},
+		drawn: []alias{{"send", "append", 3, false}, {"poll", "poll", 4, true}, {"assign", "committed", 1, false}},
 	},
 	{name: "lin-kv", base: workload.Register, clients: 2, messages: registerMessages, adapt: adaptCAS},
 	{name: "pn-counter", base: workload.Counter, level: eventual, clients: 1, messages: counterMessages, drawn: keylessAddAndRead, adapt: drawDeltasFrom(-5)},
@@ -81,7 +82,7 @@ func (p *profile) selectWorkload(level string) *workload.Selected {
 	var offered []*workload.Operation
 	for _, a := range p.drawn {
 		o := withPrepare(w.Operation(a.of), func(r *workload.Request) { r.Kind = a.of })
-		o.Kind, o.Key = a.name, o.Key && !a.keyless
+		o.Kind, o.Weight, o.Key = a.name, a.weight, o.Key && !a.keyless
 		offered = append(offered, o)
 	}
 	w.Operations = slices.Concat(offered, w.Operations)
