@@ -126,6 +126,13 @@ func drawDeltasFrom(least int) func(w *workload.Workload) {
 // adaptKafka commits after each poll. Maelstrom lets a record stay invisible for any time, even to the final polls.
 func adaptKafka(w *workload.Workload) {
 	w.Levels[0].Check = workload.LogGuarantees{}.Check
+	// The probes of all clients send to one log at once, which exposes races that private logs would hide.
+	send := w.Operation("append")
+	send.Probe = func(nemesis.Op) string { return keys[0] }
+	send.Prepare = func(r *workload.Request, sharedKey string) {
+		r.Key = cmp.Or(sharedKey, r.Key)
+		useNumbers(r)
+	}
 	poll, commit := w.Operation("poll"), w.Operation("commit")
 	pollRecords := poll.Perform
 	poll.Perform = func(c *workload.Client, r workload.Request) bool {
