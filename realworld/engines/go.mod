@@ -9,6 +9,7 @@ require (
 	github.com/hashicorp/raft v1.4.0
 	github.com/hashicorp/raft-wal v0.4.2
 	github.com/rosedblabs/wal v1.3.8
+	github.com/seedbed-sim/seedbed/sdk v0.0.0
 	github.com/syndtr/goleveldb v1.0.1-0.20220721030215-126854af5e6d
 	github.com/tidwall/wal v1.2.1
 	go.etcd.io/bbolt v1.5.1
@@ -73,3 +74,5 @@ require (
 	golang.org/x/text v0.28.0 // indirect
 	google.golang.org/protobuf v1.36.8 // indirect
 )
+
+replace github.com/seedbed-sim/seedbed/sdk => ../../sdk

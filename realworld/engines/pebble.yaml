@@ -1,4 +1,4 @@
-# A store on github.com/cockroachdb/pebble, and clients that know what it has acknowledged.
+# A store on github.com/cockroachdb/pebble.
 program: ./pebble
 nodes: 1
 restart: boot
@@ -6,8 +6,13 @@ output:
   - {match: "^cannot open", never: the store opens, excuse: disk}
   - {match: "^cannot", never: the store works, excuse: disk}
   - {match: "^(panic|fatal error):", never: the store does not panic, excuse: disk}
-workload:
-  program: ./workload
+clients:
+  program: ./client
+  model: [keys, rw-register]
+  operations: [get, put, delete, txn]
+  keys: 12
+  rate: 100
+  timeout: 1s
 faults:
   time: 10s
   with: [sync_error, disk_full]

@@ -6,8 +6,13 @@ output:
   - {match: "^cannot open", never: the store opens, excuse: disk}
   - {match: "^cannot", never: the store works, excuse: disk}
   - {match: "^(panic|fatal error):", never: the store does not panic, excuse: disk}
-workload:
-  program: github.com/seedbed-sim/seedbed/realworld/engines/workload
+clients:
+  program: github.com/seedbed-sim/seedbed/realworld/engines/client
+  model: [keys, rw-register]
+  operations: [get, put, delete, txn]
+  keys: 12
+  rate: 100
+  timeout: 1s
 faults:
   time: 10s
   without: [clock_drift, clock_freeze, clock_jump, duplicating, flaky, heavy_tail, lossy, reordering, slow] # engines see none of them
