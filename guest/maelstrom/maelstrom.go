@@ -140,8 +140,7 @@ func (t Test) Cluster(r *harness.Run, nodes []string) *Cluster {
 	return c
 }
 
-// Build adds clients and services to the run, which has its nodes, and returns the wait until clients are served. It sets the run's
-// State, for Judge.
+// Build adds clients and services to the run, which has its nodes, and returns the wait until clients are served.
 func (c *Cluster) Build() harness.Progress {
 	r := c.run
 	c.spoken = r.Checks.Always("nodes speak Maelstrom's protocol")
@@ -152,7 +151,6 @@ func (c *Cluster) Build() harness.Progress {
 	})
 	c.watchEnds()
 	c.addClients()
-	r.State = c
 	for _, s := range services {
 		c.ids[s.name] = r.AddBystander(func(sim.NodeID) sim.Node {
 			return sim.Spawn(func(p *sim.Proc) { c.runService(p, s.name, s.start(p.Rand())) })
@@ -171,7 +169,7 @@ func (t Test) Judge(r *harness.Run) {
 	if t.Availability != "" {
 		r.Checks.Add("nodes are available", t.judgeAvailability(r.World.History()))
 	}
-	r.State.(*Cluster).workload.Judge()
+	workload.Judge(r)
 }
 
 // Hear takes what a node has printed on standard error.

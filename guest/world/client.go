@@ -11,7 +11,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
@@ -145,17 +144,9 @@ func (c Clients) scaleLoad(s *nemesis.Space) {
 	}
 }
 
-func (c Clients) linearModel() func() checkers.Model {
-	if !c.runWorkload() {
-		return nil
-	}
-	return c.selection().Linear()
-}
-
-// clientState is what the checks after a run need of its clients.
+// clientState is the Run.State of a world with a client program, or with a workload that prints its history.
 type clientState struct {
-	clients *workload.Clients // may be nil
-	machine *clientMachine    // nil without a client program
+	machine *clientMachine // nil without a client program
 	printed printedHistory
 }
 
@@ -166,12 +157,6 @@ func stateOf(r *harness.Run) *clientState {
 		r.State = state
 	}
 	return state
-}
-
-func judgeClients(r *harness.Run) {
-	if state, ok := r.State.(*clientState); ok && state.clients != nil {
-		state.clients.Judge()
-	}
 }
 
 // addClients adds the plan's clients, and returns the wait until all are served. program is nil for HTTP.
@@ -193,7 +178,6 @@ func (w *World) addClients(ro *roster, program *openedProgram, contact func(a, b
 		config.Connect = func(p *sim.Proc, _ int) workload.Transport { return &programTransport{p, stateOf(r).machine} }
 	}
 	clients := workload.Start(r, config)
-	stateOf(r).clients = clients
 	if program != nil && len(w.Clients.Faults) == 0 {
 		w.addClientMachine(r, program)
 	}

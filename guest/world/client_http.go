@@ -94,6 +94,6 @@ func (c *httpTransport) Attempt(node sim.NodeID, kind *workload.Operation, op *w
 // redirect from or to such a node proves nothing.
 func (c *httpTransport) isMisrouted(node sim.NodeID, err error) bool {
 	d, ok := errors.AsType[*deadEnd](err)
-	healthy := stateOf(c.run).clients.Healthy()
+	healthy := workload.ClientsOf(c.run).Healthy()
 	return ok && slices.Contains(healthy, node) && (d.target == sim.Nobody || slices.Contains(healthy, d.target))
 }

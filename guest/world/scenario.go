@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/assertions"
 	"github.com/seedbed-sim/seedbed/internal/cache"
 	"github.com/seedbed-sim/seedbed/internal/runlog"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -46,11 +48,11 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if err != nil {
 		return nil, err
 	}
-	workload, err := w.openWorkload(ctx, inputs, progress)
+	load, err := w.openWorkload(ctx, inputs, progress)
 	if err != nil {
 		return nil, err
 	}
-	c := cluster{versions: versions, workload: workload, nodes: nodes}
+	c := cluster{versions: versions, workload: load, nodes: nodes}
 	for i, list := range versions {
 		nodes[i].Env, nodes[i].Assert = append(nodes[i].Env, list[0].listening.Env...), list[0].listening.Assert
 		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(list[0].Program)
@@ -58,9 +60,9 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if c.client, err = w.openClient(ctx, versions, inputs, progress); err != nil {
 		return nil, err
 	}
-	if workload != nil {
-		c.workloadOptions = w.workloadOptions(workload.Program)
-		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(workload.Program)
+	if load != nil {
+		c.workloadOptions = w.workloadOptions(load.Program)
+		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(load.Program)
 	}
 	s := &harness.Scenario{
 		Name: name, Doc: w.describe(),
@@ -72,8 +74,8 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	}
 	if w.Maelstrom.Workload != "" {
 		s.Judge = w.Maelstrom.Judge
-	} else {
-		s.Linear, s.Judge = w.Clients.linearModel(), judgeClients
+	} else if w.Clients.runWorkload() && w.Clients.Body == nil {
+		s.Linear, s.Judge = w.Clients.selection().Linear(), workload.Judge
 	}
 	if w.Workload.History != "" {
 		s.Judge = w.checkHistory
@@ -238,7 +240,10 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 		await("the workload ends", withCause(running, w.addWorkload(r, c.workload.Program, c.workloadOptions, loopback)))
 	}
 	if len(w.Operators) > 0 {
-		await("membership changes complete", withCause(running, afterChanges(ro.addOperators(), running)))
+		changes := ro.addOperators()
+		if slices.ContainsFunc(slices.Collect(maps.Values(w.Operators)), Action.changesMembership) {
+			await("membership changes complete", withCause(running, afterChanges(changes, running)))
+		}
 	}
 }
 

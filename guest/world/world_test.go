@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -155,7 +156,7 @@ func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
 // scenarioOfServers has servers in Go in place of the world's program, and no faults.
 func scenarioOfServers(w *World, servers func(sim.NodeID) sim.Node) *harness.Scenario {
 	w = w.resolve()
-	s := &harness.Scenario{Name: w.Name, Space: w.faultSpace(), Tail: tail, Judge: judgeClients, Build: func(r *harness.Run) {
+	s := &harness.Scenario{Name: w.Name, Space: w.faultSpace(), Tail: tail, Judge: workload.Judge, Build: func(r *harness.Run) {
 		r.AddServers(servers)
 		served := w.addClients(w.newRoster(r, make([][]*executable, len(w.Nodes))), nil, w.watchContacts(r))
 		served.Budget = time.Minute

@@ -54,9 +54,9 @@ func (c *checker) mayHaveMoved(p *consumer) bool {
 // assign keeps the positions in logs that stay assigned. As in Jepsen, later sends to other logs may be by another producer.
 func (c *checker) assign(p *consumer, to *Assign, certain bool) {
 	dropped := func(l *log) bool { return !slices.Contains(to.Logs, string(l.logName)) }
-	maps.DeleteFunc(p.at, func(l *log, _ cursor) bool { return c.mayHaveMoved(p) || to.Beginning || dropped(l) })
-	maps.DeleteFunc(p.whole, func(l *log, _ bool) bool { return to.Beginning || dropped(l) })
-	maps.DeleteFunc(p.sent, func(l *log, _ *record) bool { return dropped(l) })
+	maps.DeleteFunc(p.at, func(l *log, _ cursor) bool { return c.mayHaveMoved(p) || to.Beginning || dropped(l) }) //seedbed:ok map-order each entry is judged on its own
+	maps.DeleteFunc(p.whole, func(l *log, _ bool) bool { return to.Beginning || dropped(l) })                     //seedbed:ok map-order each entry is judged on its own
+	maps.DeleteFunc(p.sent, func(l *log, _ *record) bool { return dropped(l) })                                   //seedbed:ok map-order each entry is judged on its own
 	p.assigned = to
 	for _, name := range to.Logs {
 		if to.Beginning && certain {

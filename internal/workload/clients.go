@@ -64,15 +64,32 @@ func Start(r *harness.Run, config Config) *Clients {
 		cs.countSwap = r.Situation(CASSucceeds)
 	}
 	r.AddClients(func(number int, ops []nemesis.Op) sim.Node {
-		return sim.Spawn(func(p *sim.Proc) {
+		return &clientNode{clients: cs, Node: sim.Spawn(func(p *sim.Proc) {
 			c := &Client{Number: number, clients: cs, proc: p, replies: map[sim.NodeID]string{}, misrouted: map[route]bool{}}
 			cs.list[number-1] = c
 			c.transport = cs.Connect(p, number)
 			c.runPlan(ops)
 			c.runFinalPhase()
-		})
+		})}
 	})
 	return cs
+}
+
+// clientNode leads from a run to its clients. Run.State would do too, but belongs to the scenario, which may be a user's.
+type clientNode struct {
+	sim.Node
+	clients *Clients
+}
+
+// Inspect keeps recordings from walking the whole run by reflection.
+func (n *clientNode) Inspect() any { return n.Node }
+
+// ClientsOf returns the clients that Start has added to a run. It is nil if the plan has none.
+func ClientsOf(r *harness.Run) *Clients {
+	if r.Plan.Clients == 0 {
+		return nil
+	}
+	return r.World.Node(r.Plan.ClientNode(1)).(*clientNode).clients
 }
 
 // Await is the Await of the wait until all clients are served.

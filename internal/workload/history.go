@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -51,14 +52,20 @@ func (cs *Clients) collectHistory(w *Selected) *History {
 	return h
 }
 
-// Judge checks the history of each workload at its level.
-func (cs *Clients) Judge() {
+// Judge checks the history of each workload of a run at its level.
+func Judge(r *harness.Run) {
+	cs := ClientsOf(r)
+	if cs == nil {
+		r.Checks.Add("the history is valid", checkers.Result{Detail: "the plan has no clients, so nothing was checked"})
+		return
+	}
 	for _, w := range cs.Workloads {
 		h, property := cs.collectHistory(w), w.Level().Property
 		result := w.Level().Check(h)
 		if result.Verdict == checkers.Invalid {
 			result.Detail += describeWeakerLevel(w, h)
 		}
+		result.Detail = r.Scenario.Rename(r.Plan, result.Detail) // checkers know nodes by number
 		if w.prefix != "" {
 			property = w.Name + ": " + property
 		}

@@ -146,7 +146,7 @@ func (sys logSystem) scenario(t *testing.T) *harness.Scenario {
 	space.Faults, space.OpKinds, space.Duration = nil, selection.OpKinds(), nemesis.Range[time.Duration]{Min: 20 * time.Second, Max: 20 * time.Second}
 	return &harness.Scenario{
 		Name: "broker", Space: space, Tail: time.Second,
-		Judge: func(r *harness.Run) { r.State.(*Clients).Judge() },
+		Judge: Judge,
 		Build: func(r *harness.Run) {
 			b := &broker{run: r, trait: sys.trait, logs: map[string][]storedRecord{}, committed: map[string]int64{}}
 			r.AddServers(func(sim.NodeID) sim.Node { return sim.Spawn(func(*sim.Proc) {}) })
@@ -155,7 +155,6 @@ func (sys logSystem) scenario(t *testing.T) *harness.Scenario {
 				Connect:   func(p *sim.Proc, _ int) Transport { return brokerTransport{p, b} },
 				Malformed: func(_ *Request, err error) { r.Abort(err) },
 			})
-			r.State = clients
 			r.Liveness("clients are served", harness.Progress{Budget: 20 * time.Second, Await: clients.Await, Waiting: func() string { return "" }})
 		},
 	}

@@ -191,7 +191,7 @@ func (sys system) scenario(t testing.TB) *harness.Scenario {
 	space.Faults, space.OpKinds, space.Duration = nil, selection.OpKinds(), nemesis.Range[time.Duration]{Min: 10 * time.Second, Max: 10 * time.Second}
 	return &harness.Scenario{
 		Name: "store", Space: space, Tail: time.Second, Linear: selection.Linear(),
-		Judge: func(r *harness.Run) { r.State.(*Clients).Judge() },
+		Judge: Judge,
 		Build: func(r *harness.Run) {
 			s := &store{
 				run: r, bug: sys.bug, lease: sys.lease,
@@ -203,7 +203,6 @@ func (sys system) scenario(t testing.TB) *harness.Scenario {
 				Connect:   func(p *sim.Proc, _ int) Transport { return flakyTransport{p, s} },
 				Malformed: func(_ *Request, err error) { r.Abort(err) },
 			})
-			r.State = clients
 			r.Liveness("clients are served", harness.Progress{Budget: 10 * time.Second, Await: clients.Await, Waiting: func() string {
 				_, request, _ := clients.Unserved()
 				return request
