@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -81,13 +80,6 @@ func (c *Cluster) addClients() {
 	}
 	if c.profile.level == eventual {
 		config.Settle = recovery
-		level := &config.Workloads[0].Levels[0]
-		check := level.Check
-		level.Check = func(h *workload.History) checkers.Result { // its detail names the nodes that were asked, counting from 1
-			result := check(h)
-			result.Detail = r.Scenario.Rename(r.Plan, result.Detail)
-			return result
-		}
 	}
 	c.workload = workload.Start(r, config)
 }
