@@ -225,7 +225,7 @@ func module(t *testing.T, dir, doc string) {
 }
 
 // copied is a module of the project that a reader begins with, or whose spec a command sweeps.
-var copied = regexp.MustCompile(`cp -r (\S+)/\. \.\./mine|\$ seedbed sweep (realworld/\w+)/quickstart`)
+var copied = regexp.MustCompile(`cp -r (\S+)/\. \.\./mine|\$ (?:seedbed sweep|cd) (realworld/\w+)(?:/quickstart|\n)`)
 
 // fetch gets what such a module needs and the project does not, since the commands of a document have no network.
 func fetch(t *testing.T, doc string) {
@@ -249,6 +249,12 @@ func TestYourOwnRaft(t *testing.T) {
 	}
 	require.Positive(t, lines)
 	require.Less(t, lines, 300)
+}
+
+// TestYourOwnClient holds its page to the lengths that it states.
+func TestYourOwnClient(t *testing.T) {
+	require.LessOrEqual(t, strings.Count(read(t, "realworld/grpcstore/client/main.go"), "\n"), 30)
+	require.LessOrEqual(t, strings.Count(read(t, "realworld/grpcstore/seedbed.yaml"), "\n"), 15)
 }
 
 // TestSmallRaft holds its page to the length that it states.
