@@ -112,13 +112,15 @@ shots:
 	$(GO) run ./tools/shots
 
 # The example specs: those in which seeds rarely or never find a bug, and those in which many do.
-SOUND := $(patsubst %,realworld/%.yaml,raftkv/seedbed nats/seedbed etcd/seedbed limits/seedbed memberlist/seedbed workflows/seedbed \
-	engines/bbolt engines/etcdwal engines/goleveldb engines/pebble engines/rosedb-fresh)
+SOUND := $(patsubst %,realworld/%.yaml,raftkv/seedbed raftkv/members gateway/seedbed grpcstore/eventual nats/seedbed limits/seedbed \
+	memberlist/seedbed workflows/seedbed engines/bbolt engines/etcdwal engines/goleveldb engines/pebble engines/rosedb-fresh)
+ETCD  := realworld/etcd/seedbed.yaml realworld/etcd/upgrade.yaml # sound too, but each run takes seconds
 FOUND := $(patsubst %,realworld/%.yaml,engines/badger engines/raftwal engines/rosedb engines/tidwall)
 
 # Some seeds of each example, twice: runs must be equal, and valid where nothing is known to be wrong.
 examples:
 	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(SOUND)
+	$(GO) run ./tools/cross -here -sound -seeds 3 -plans 100 $(ETCD)
 	$(GO) run ./tools/cross -here -seeds 5 -plans 100 $(FOUND)
 
 # The hashes of seeds and plans, across builds, settings, Go releases and CPU architectures. Models take minutes, and real programs many hours.
@@ -126,9 +128,9 @@ cross: cross-models cross-programs
 cross-models:
 	$(GO) run ./tools/cross
 cross-examples:
-	$(GO) run ./tools/cross -seeds 5 -plans 1000 $(SOUND) $(FOUND)
+	$(GO) run ./tools/cross -seeds 5 -plans 1000 $(SOUND) $(ETCD) $(FOUND)
 cross-programs:
-	$(GO) run ./tools/cross -seeds 100 -plans 1000 $(SOUND) $(FOUND)
+	$(GO) run ./tools/cross -seeds 100 -plans 1000 $(SOUND) $(ETCD) $(FOUND)
 
 # Each fuzz target for a while, or every third one with TURN=0, 1 or 2. Shrinking what is new but harmless would eat most of it. A
 # target that failed because its time was up, with no failing input, has met a race in Go's coordinator (go.dev/issue/75804), and is run
