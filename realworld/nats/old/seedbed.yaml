@@ -5,11 +5,16 @@ args: --config /etc/nats.conf --name {name}
 files: {/etc/nats.conf: ../server.conf}
 output:
   - {match: Self is new JetStream cluster metadata leader, role: controller, never: nobody leads without a majority, excuse: majority}
-  - {match: new stream leader for .*NUMBERS, role: leader}
+  - {match: new stream leader for, role: leader}
   - {match: Snapshot corrupt, never: snapshots outlast crashes, excuse: disk}
-workload:
-  program: github.com/seedbed-sim/seedbed/realworld/nats/workload
-  args: -messages 250
+clients:
+  program: ../client
+  model: log
+  operations: [append, read, watch]
+  consistency: exactly-once # a new leader answers reads before it has applied its log
+  count: 8
+  rate: 12
+  timeout: 2500ms
 faults:
   calm: 25s # the first leader, and the stream, need all three servers, and some elections take two attempts
   time: 25s

@@ -1,5 +1,4 @@
-# Three NATS servers with two replicated streams, and clients that publish to them without waiting for acknowledgements. At the end, all
-# servers must have the same messages.
+# Three NATS servers with two replicated streams. Each server answers reads from its own replica, so the final reads compare them.
 program: github.com/nats-io/nats-server/v2
 nodes: 3
 args: --config /etc/nats.conf --name {name}
@@ -7,10 +6,17 @@ files: {/etc/nats.conf: server.conf}
 output:
   - {match: Self is new JetStream cluster metadata leader, role: controller, never: nobody leads without a majority, excuse: majority}
   - {match: new stream leader for, role: leader}
-workload:
-  program: .
+clients:
+  program: ../client
+  args: -streams 2 -direct
+  model: log
+  operations: [append, read]
+  consistency: exactly-once
+  count: 8
+  rate: 5
+  timeout: 1s # clients keep publishing to a leader that cannot commit
 faults:
   calm: 15s
   time: 40s # some elections take ten seconds
   all_end: true # all servers must run for their streams to be compared
-recovery: 30m # a server may drop 400 entries, in four seconds each
+recovery: 15m # a deposed leader may drop 200 uncommitted entries, in four seconds each
