@@ -2,7 +2,10 @@ module github.com/seedbed-sim/seedbed/realworld/workflows
 
 go 1.26.0
 
-require github.com/cschleiden/go-workflows v1.2.0
+require (
+	github.com/cschleiden/go-workflows v1.2.0
+	github.com/seedbed-sim/seedbed/sdk v0.0.0
+)
 
 require (
 	github.com/benbjohnson/clock v1.3.0 // indirect
@@ -36,3 +39,5 @@ require (
 	modernc.org/memory v1.12.1 // indirect
 	modernc.org/sqlite v1.64.0 // indirect
 )
+
+replace github.com/seedbed-sim/seedbed/sdk => ../../sdk

@@ -15,14 +15,18 @@ import (
 func Pay(ctx workflow.Context, payment string) (string, error) {
 	var bank *Bank // only names its methods; the worker has the bank itself
 	risk, err := workflow.ExecuteActivity[string](ctx, untilItWorks, bank.Check, payment).Get(ctx)
-	if err != nil || risk != "none" {
-		return "refused", err
-	}
-	if _, err := workflow.ExecuteActivity[any](ctx, untilItWorks, bank.Charge, payment).Get(ctx); err != nil {
+	if err != nil {
 		return "", err
 	}
+	outcome := "refused"
+	if risk == "none" {
+		if _, err := workflow.ExecuteActivity[any](ctx, untilItWorks, bank.Charge, payment).Get(ctx); err != nil {
+			return "", err
+		}
+		outcome = "paid"
+	}
 	_, err = workflow.ExecuteActivity[any](ctx, untilItWorks, bank.Notify, payment).Get(ctx)
-	return "paid", err
+	return outcome, err
 }
 
 var untilItWorks = workflow.ActivityOptions{RetryOptions: workflow.RetryOptions{
@@ -50,7 +54,7 @@ func (b *Bank) Charge(ctx context.Context, payment string) error {
 	return err
 }
 
-// Notify tells the customer.
+// Notify tells the customer that the payment was made or refused.
 func (b *Bank) Notify(ctx context.Context, payment string) error {
 	_, err := b.ask(ctx, "POST", "/notices/"+payment, payment)
 	return err

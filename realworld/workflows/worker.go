@@ -12,11 +12,10 @@ import (
 	"github.com/cschleiden/go-workflows/backend"
 	"github.com/cschleiden/go-workflows/backend/sqlite"
 	"github.com/cschleiden/go-workflows/client"
-	"github.com/cschleiden/go-workflows/core"
 	"github.com/cschleiden/go-workflows/worker"
 )
 
-// startWorker runs payments, and serves those who want one: PUT /payments/ID begins it, and GET /payments has a line for each.
+// startWorker runs payments, and serves those who want one: PUT /payments/ID begins it, and GET /statements/ACCOUNT asks the bank.
 func startWorker(folder string, bank *Bank) http.Handler {
 	// What a crash has interrupted is locked until these times are over.
 	store := sqlite.NewSqliteBackend(filepath.Join(folder, "workflows.db"), sqlite.WithBackendOptions(
@@ -41,19 +40,13 @@ func startWorker(folder string, bank *Bank) http.Handler {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 	})
-	mux.HandleFunc("GET /payments", func(w http.ResponseWriter, r *http.Request) {
-		instances, err := store.GetWorkflowInstances(r.Context(), "", "", 10_000)
+	mux.HandleFunc("GET /statements/{account}", func(w http.ResponseWriter, r *http.Request) {
+		statement, err := bank.ask(r.Context(), "GET", r.URL.Path, "")
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusInternalServerError)
+			http.Error(w, err.Error(), http.StatusBadGateway)
 			return
 		}
-		for _, i := range instances {
-			state := "runs"
-			if i.State == core.WorkflowInstanceStateFinished {
-				state = "ended"
-			}
-			fmt.Fprintln(w, state, i.Instance.InstanceID)
-		}
+		fmt.Fprint(w, statement)
 	})
 	return mux
 }
