@@ -1,10 +1,15 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
 	"log"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 
@@ -17,15 +22,40 @@ type notice struct {
 	Text    string
 }
 
+// supersedes orders the notices of a title. Two members may publish the same edition, and then the text decides.
+func (n notice) supersedes(old notice) bool {
+	return cmp.Or(cmp.Compare(n.Edition, old.Edition), cmp.Compare(n.Text, old.Text)) > 0
+}
+
 // board is what one member has of the notices. It is memberlist's delegate: it passes on what is new to it.
 type board struct {
 	queue memberlist.TransmitLimitedQueue
 
-	mu     sync.Mutex
-	pinned map[string]notice // by title
+	mu      sync.Mutex
+	pinned  map[string]notice // by title
+	journal *os.File          // has every notice that was ever pinned, as JSON lines
 }
 
-func newBoard() *board { return &board{pinned: map[string]notice{}} }
+func openBoard(path string) (*board, error) {
+	journal, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	lines, err := io.ReadAll(journal)
+	b := &board{pinned: map[string]notice{}, journal: journal}
+	for line := range bytes.Lines(lines) {
+		if n := (notice{}); json.Unmarshal(line, &n) == nil { // a crash may tear a line
+			b.pinned[n.Title] = n
+		}
+	}
+	return b, errors.Join(err, journal.Sync()) // a killed process may have left lines unsynced
+}
+
+func (b *board) find(title string) notice {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.pinned[title]
+}
 
 func (b *board) notices() []notice {
 	b.mu.Lock()
@@ -49,8 +79,13 @@ func (b *board) pin(n notice) {
 func (b *board) keep(n notice) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if old, known := b.pinned[n.Title]; known && old.Edition >= n.Edition {
+	if !n.supersedes(b.pinned[n.Title]) {
 		return false
+	}
+	line, _ := json.Marshal(n)                       // a notice always encodes
+	_, err := fmt.Fprintf(b.journal, "\n%s\n", line) // the first newline ends a torn line
+	if err = errors.Join(err, b.journal.Sync()); err != nil {
+		log.Fatal(err)
 	}
 	b.pinned[n.Title] = n
 	return true

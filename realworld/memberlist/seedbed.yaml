@@ -1,12 +1,13 @@
-# Three members of a notice board on hashicorp/memberlist, and a client that pins notices up.
+# Three members of a notice board on hashicorp/memberlist. After the faults, all must agree on each notice.
 program: .
 nodes: 3
 args: -peers n1,n2,n3
-output:
-  - {match: "^(panic|fatal error):", never: members do not panic}
-workload:
-  program: ./workload
-  args: -calm 25s # 20 s of faults, and some time to get over them
+clients:
+  port: 8080
+  consistency: eventual
+  operations:
+    put: PUT /notices/{key}?text={value}
+    get: GET /notices/{key}
 faults:
-  all_end: true # there is no quorum: all members are to know each other
-  without: [lose_unsynced, torn_write, slow_disk] # it has no files
+  all_end: true # there is no quorum, and a notice may be on one member only
+recovery: 3m # a member repairs its board every 30 s, with one peer at a time
