@@ -213,6 +213,7 @@ func (u *unsynced) whyUnsynced(ino *inode, m *mutation) string {
 }
 
 func (u *unsynced) reportNames() {
+	var losses []fileop.Event
 	for rest := u.journal; len(rest) > 0; {
 		parts := firstOperation(rest)
 		rest = rest[len(parts):]
@@ -223,8 +224,27 @@ func (u *unsynced) reportNames() {
 		if e.Discarded, e.Why = 0, u.whyNamesUnsynced(parts); e.Op == fileop.Create {
 			e.Bytes = u.sizes[parts[0].ino]
 		}
+		losses = appendNameLoss(losses, e)
+	}
+	for _, e := range losses {
 		u.reportLoss(e)
 	}
+}
+
+// appendNameLoss cancels a lost removal against the lost creation of the same file: the program did not expect to find it anyway.
+func appendNameLoss(losses []fileop.Event, e fileop.Event) []fileop.Event {
+	if e.Op != fileop.Remove {
+		return append(losses, e)
+	}
+	for i, earlier := range slices.Backward(losses) {
+		if earlier.Op == fileop.Create && earlier.Path == e.Path {
+			return slices.Delete(losses, i, i+1)
+		}
+		if earlier.Op == fileop.Rename { // the path may have come to mean another file
+			break
+		}
+	}
+	return append(losses, e)
 }
 
 func (u *unsynced) whyNamesUnsynced(parts []change) string {
@@ -238,8 +258,6 @@ func (u *unsynced) whyNamesUnsynced(parts []change) string {
 		return fileop.SyncFailed
 	case slices.ContainsFunc(u.syncing, covers):
 		return fileop.SyncUnfinished
-	case u.disk.unix != nil && u.disk.unix.unordered:
-		return fileop.DirectoryUnsynced
 	}
-	return fileop.NeverSynced
+	return fileop.DirectoryUnsynced // the file itself may have been synced: on ext4, fdatasync need not commit a rename
 }

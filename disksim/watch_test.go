@@ -93,12 +93,31 @@ func TestReportedLossesAreTheRealOnes(t *testing.T) {
 			}
 		}
 		if len(after.List("new")) == 0 {
-			why := [...]string{fileop.NeverSynced, fileop.DirectoryUnsynced}[seed%2]
-			want, lostNames = append(want, fileop.Event{Lost: true, Op: fileop.Create, Path: "new", Why: why}), lostNames+1
+			want, lostNames = append(want, fileop.Event{Lost: true, Op: fileop.Create, Path: "new", Why: fileop.DirectoryUnsynced}), lostNames+1
 		}
 		require.Equal(t, want, r.losses, "seed %d", seed)
 	}
 	assert.Greater(t, min(torn, lostNames), 20)
+}
+
+func TestATemporaryFileIsNoLoss(t *testing.T) {
+	r := newWatchedRig(1, true)
+	remove := func(name string) {
+		require.NoError(t, r.Bind([]volume.Binding{{Name: name, Directory: r.Root()}}))
+		r.report(fileop.Event{Op: fileop.Remove, Path: name})
+	}
+	r.startSync(r.create(t, "durable"))
+	r.disk.Synced(r.disk.token, nil)
+	r.create(t, "temporary")
+	r.create(t, "new")
+	remove("temporary")
+	remove("durable")
+	r.disk.NextCrash(LoseAll)
+	r.disk.Crash(math.MaxUint64)
+	assert.Equal(t, []fileop.Event{
+		{Lost: true, Op: fileop.Create, Path: "new", Why: fileop.DirectoryUnsynced},
+		{Lost: true, Op: fileop.Remove, Path: "durable", Why: fileop.DirectoryUnsynced},
+	}, r.losses)
 }
 
 func TestALossTellsWhatBecameOfItsSync(t *testing.T) {

@@ -39,6 +39,8 @@ type Event struct {
 	Path string `json:"path,omitempty"` // from the root; a directory's ends in a slash; empty for a sync of all files
 	To   string `json:"to,omitempty"`   // the target of a rename
 
+	Deleted bool `json:"deleted,omitempty"` // the file is open but has no name; Path is its last one, which another file may have now
+
 	Offset    int64 `json:"offset,omitempty"`
 	Bytes     int64 `json:"bytes,omitempty"`     // written or lost; of a truncation, the new size
 	Discarded int64 `json:"discarded,omitempty"` // bytes that a truncation, a removal or a rename destroyed

@@ -9,7 +9,10 @@ import (
 
 // A trace stores events as text, so the wording here belongs to the file format: Parse must go on reading it.
 
-const allFiles = "all files"
+const (
+	allFiles    = "all files"
+	deletedMark = " (deleted)" // as in /proc/self/fd
+)
 
 // String describes the event in one printable line:
 //
@@ -21,6 +24,9 @@ func (e Event) String() string {
 		return e.describeLoss()
 	}
 	text := string(e.Op) + " " + Quote(e.Path)
+	if e.Deleted {
+		text += deletedMark
+	}
 	switch e.Op {
 	case Rename:
 		text += " to " + Quote(e.To)
@@ -91,7 +97,8 @@ func Quote(path string) string {
 const pathPattern = `(` + allFiles + `|"(?:[^"\\]|\\.)*"|[^ ",:]+)`
 
 var (
-	operationText = regexp.MustCompile(`^([a-z]+) ` + pathPattern + `(?: to (\d+) bytes?| to ` + pathPattern + `|: (\d+) bytes? at offset (\d+))?` +
+	operationText = regexp.MustCompile(`^([a-z]+) ` + pathPattern + `(` + regexp.QuoteMeta(deletedMark) + `)?` +
+		`(?: to (\d+) bytes?| to ` + pathPattern + `|: (\d+) bytes? at offset (\d+))?` +
 		`(?:, discarding (\d+) bytes?)?(?: failed: ([^,]+))?(?:, at (.+:\d+))?(?:, but (.+))?$`)
 	lossText = regexp.MustCompile(`^` + pathPattern + `: (?:(creation|removal|rename|truncation)(?: from ` + pathPattern + `| to (\d+) bytes?)?|` +
 		`(?:(\d+) of )?(\d+) unsynced bytes?) lost(?: with its (\d+) bytes?)?(?: from offset (\d+))?( in a torn write)?(?:, \w+ at (.+:\d+))?, ([^,]+)$`)
@@ -102,8 +109,8 @@ var (
 func Parse(text string) (Event, bool) {
 	if m := operationText.FindStringSubmatch(text); m != nil {
 		return Event{
-			Op: Op(m[1]), Path: unquote(m[2]), To: unquote(m[4]), Bytes: number(m[3] + m[5]), Offset: number(m[6]),
-			Discarded: number(m[7]), Err: m[8], Site: m[9], Why: m[10],
+			Op: Op(m[1]), Path: unquote(m[2]), Deleted: m[3] != "", To: unquote(m[5]), Bytes: number(m[4] + m[6]), Offset: number(m[7]),
+			Discarded: number(m[8]), Err: m[9], Site: m[10], Why: m[11],
 		}, true
 	}
 	m := lossText.FindStringSubmatch(text)

@@ -12,6 +12,7 @@ import (
 var texts = map[string]Event{
 	"create data/, at main.go:7":                         {Op: Create, Path: "data/", Site: "main.go:7"},
 	"write index: 1 byte at offset 4":                    {Op: Write, Path: "index", Bytes: 1, Offset: 4},
+	"write db (deleted): 2 bytes at offset 4":            {Op: Write, Path: "db", Deleted: true, Bytes: 2, Offset: 4},
 	"truncate log to 0 bytes, discarding 12 bytes":       {Op: Truncate, Path: "log", Discarded: 12},
 	`rename "a b" to 5, discarding 1 byte`:               {Op: Rename, Path: "a b", To: "5", Discarded: 1},
 	"sync all files, but the disk ignores syncs":         {Op: Sync, Why: SyncIgnored},

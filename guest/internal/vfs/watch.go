@@ -67,7 +67,7 @@ func (p Place) lastLinkSize() int64 {
 }
 
 func (n *Node) reportWrite(off int64, wanted, written int, whenFull volume.WhenFull, err error) {
-	e := fileop.Event{Op: fileop.Write, Path: n.Path(), Offset: off, Bytes: int64(written)}
+	e := fileop.Event{Op: fileop.Write, Path: n.Path(), Deleted: n.IsRemoved(), Offset: off, Bytes: int64(written)}
 	if err != nil {
 		e.Bytes = int64(wanted)
 	}
@@ -84,14 +84,15 @@ func (n *Node) watchTruncate(size int64) func(*error) {
 	before := n.Size()
 	return func(err *error) {
 		if size != before || *err != nil {
-			n.Mount.report(fileop.Event{Op: fileop.Truncate, Path: n.Path(), Bytes: size, Discarded: max(before-size, 0)}, *err)
+			e := fileop.Event{Op: fileop.Truncate, Path: n.Path(), Deleted: n.IsRemoved(), Bytes: size, Discarded: max(before-size, 0)}
+			n.Mount.report(e, *err)
 		}
 	}
 }
 
 func (n *Node) watchExtent(op fileop.Op, e volume.Extent) func(*error) {
 	return func(err *error) {
-		n.Mount.report(fileop.Event{Op: op, Path: n.Path(), Offset: e.Off, Bytes: e.End - e.Off}, *err)
+		n.Mount.report(fileop.Event{Op: op, Path: n.Path(), Deleted: n.IsRemoved(), Offset: e.Off, Bytes: e.End - e.Off}, *err)
 	}
 }
 
@@ -128,7 +129,7 @@ func (fs *FS) ReportSync(n *Node) {
 	}
 	e := fileop.Event{Op: fileop.Sync}
 	if n != nil {
-		e.Path = n.eventPath()
+		e.Path, e.Deleted = n.eventPath(), n.IsRemoved()
 	}
 	m.report(e, nil)
 }
