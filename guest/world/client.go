@@ -163,12 +163,13 @@ func stateOf(r *harness.Run) *clientState {
 func (w *World) addClients(ro *roster, program *openedProgram, contact func(a, b sim.NodeID)) harness.Progress {
 	r, servers := ro.run, w.findGroup(w.Clients.Group)
 	limits := w.withDeadline(r.Plan, harness.Progress{})
+	healthy := func() []sim.NodeID { return ro.core(servers) }
 	config := workload.Config{
 		Workloads: w.Clients.selection(),
-		Servers:   func() []sim.NodeID { return ro.members(servers) }, Healthy: func() []sim.NodeID { return ro.core(servers) },
+		Servers:   func() []sim.NodeID { return ro.members(servers) }, Healthy: healthy,
 		Grace: limits.Grace, Recovery: limits.Budget, Lease: w.Clients.Lease, Roaming: w.Clients.Sessions == "client",
 		Connect: func(p *sim.Proc, _ int) workload.Transport {
-			return &httpTransport{Client: tcp.NewClient(p), world: w, run: r, contact: contact}
+			return &httpTransport{Client: tcp.NewClient(p), world: w, run: r, contact: contact, healthy: healthy}
 		},
 		Malformed: func(request *workload.Request, err error) {
 			r.Abort(w.errorAt("clients", "the result of %v %v", request, err))

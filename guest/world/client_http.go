@@ -21,6 +21,7 @@ type httpTransport struct {
 	world   *World
 	run     *harness.Run
 	contact func(a, b sim.NodeID) // see World.watchContacts
+	healthy func() []sim.NodeID
 }
 
 func (w *World) checkHTTPClients(selection workload.Selection) error {
@@ -94,6 +95,6 @@ func (c *httpTransport) Attempt(node sim.NodeID, kind *workload.Operation, op *w
 // redirect from or to such a node proves nothing.
 func (c *httpTransport) isMisrouted(node sim.NodeID, err error) bool {
 	d, ok := errors.AsType[*deadEnd](err)
-	healthy := workload.ClientsOf(c.run).Healthy()
+	healthy := c.healthy()
 	return ok && slices.Contains(healthy, node) && (d.target == sim.Nobody || slices.Contains(healthy, d.target))
 }

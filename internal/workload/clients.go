@@ -84,14 +84,6 @@ type clientNode struct {
 // Inspect keeps recordings from walking the whole run by reflection.
 func (n *clientNode) Inspect() any { return n.Node }
 
-// ClientsOf returns the clients that Start has added to a run. It is nil if the plan has none.
-func ClientsOf(r *harness.Run) *Clients {
-	if r.Plan.Clients == 0 {
-		return nil
-	}
-	return r.World.Node(r.Plan.ClientNode(1)).(*clientNode).clients
-}
-
 // Await is the Await of the wait until all clients are served.
 func (cs *Clients) Await() (progress uint64, done bool) { return cs.progress, cs.done }
 

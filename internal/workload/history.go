@@ -54,11 +54,11 @@ func (cs *Clients) collectHistory(w *Selected) *History {
 
 // Judge checks the history of each workload of a run at its level.
 func Judge(r *harness.Run) {
-	cs := ClientsOf(r)
-	if cs == nil {
+	if r.Plan.Clients == 0 {
 		r.Checks.Add("the history is valid", checkers.Result{Detail: "the plan has no clients, so nothing was checked"})
 		return
 	}
+	cs := r.World.Node(r.Plan.ClientNode(1)).(*clientNode).clients
 	for _, w := range cs.Workloads {
 		h, property := cs.collectHistory(w), w.Level().Property
 		result := w.Level().Check(h)
