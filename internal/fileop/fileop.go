@@ -22,6 +22,8 @@ const (
 	Rename     Op = "rename"
 	Remove     Op = "remove"
 	Sync       Op = "sync" // reported when it completes
+	Map        Op = "map"  // into memory; reported only if the disk is too full for it
+	Read       Op = "read" // reported only if the disk fails it
 )
 
 // Reasons why an operation was not durable at a crash.

@@ -207,6 +207,7 @@ func (c *call) chooseMappedFile(m *mapping) error {
 	case !f.IsRegular() || f.Mount.Kind == vfs.Virtual:
 		return linux.ENODEV
 	case m.shared && m.writable && cannotFillHoles(f.Node):
+		f.ReportRefusedMap()
 		return linux.ENOSPC
 	}
 	m.file = f

@@ -32,6 +32,9 @@ func (n *Node) ReadAt(b []byte, off int64) (int, error) {
 		return copy(b, n.text[min(off, int64(len(n.text))):]), nil
 	}
 	count, err := n.file.ReadAt(b, off)
+	if n.Mount.watch != nil {
+		n.reportRead(Errno(err))
+	}
 	return count, Errno(err)
 }
 

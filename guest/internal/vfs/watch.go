@@ -66,6 +66,12 @@ func (p Place) lastLinkSize() int64 {
 	return p.Node.Size()
 }
 
+func (n *Node) reportRead(err error) {
+	if err != nil {
+		n.Mount.report(fileop.Event{Op: fileop.Read, Path: n.Path()}, err)
+	}
+}
+
 func (n *Node) reportWrite(off int64, wanted, written int, whenFull volume.WhenFull, err error) {
 	e := fileop.Event{Op: fileop.Write, Path: n.Path(), Deleted: n.IsRemoved(), Offset: off, Bytes: int64(written)}
 	if err != nil {
@@ -119,6 +125,13 @@ func watchRename(from, to Place, mode RenameMode) func(*error) {
 		e.Discarded = to.lastLinkSize()
 	}
 	return func(err *error) { from.Dir.Mount.report(e, *err) }
+}
+
+// ReportRefusedMap reports that the file cannot be mapped, because its disk is full.
+func (n *Node) ReportRefusedMap() {
+	if n.Mount.watch != nil {
+		n.Mount.report(fileop.Event{Op: fileop.Map, Path: n.Path()}, linux.ENOSPC)
+	}
 }
 
 // ReportSync names the file of the sync that has just been started; nil stands for all files.
