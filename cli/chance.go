@@ -3,20 +3,25 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
+
+	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/chance"
 	"github.com/seedbed-sim/seedbed/internal/verify"
-	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
 // branching holds the flags with which explain branches a failure.
 type branching struct {
 	budget  *option[int]
-	workers int
+	workers *option[int]
+}
+
+func newBranching(c *cobra.Command, usage string) branching {
+	return branching{newOption(c, "branches", "N", usage, number(0, 100_000)),
+		newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)}
 }
 
 // measureChance branches the run, of which t is the trace. It returns nil if there is no violation or no budget. Ctrl-C ends the
@@ -35,7 +40,7 @@ func (r *runner) measureChance(t *trace.Reader, b branching) (*chance.Curve, err
 	ctx, stop := interruptContext()
 	defer stop()
 	curve, err := verify.Chance(ctx, r.scenario, r.result, t, budget, verify.Options{
-		Workers: b.workers, Watchdog: harness.ExitWatchdog(r.stderr), Progress: r.countRuns("branches", budget),
+		Workers: b.workers.value, Watchdog: harness.ExitWatchdog(r.stderr), Progress: r.countRuns("branches", budget),
 	})
 	if err != nil || curve.Runs == 0 {
 		return nil, err
@@ -48,14 +53,4 @@ func (r *runner) printChance(c *chance.Curve) {
 	if c != nil {
 		fmt.Fprintf(r.stdout, "%-20s  %s, from %s\n%-20s  %s\n", "chance of failing", c.Plot(), plural(c.Runs, "run"), "", c.Summary())
 	}
-}
-
-// writeChancePage writes the page of the run, with a curve that may be nil.
-func (r *runner) writeChancePage(t *trace.Reader, recorded []byte, curve *chance.Curve) error {
-	about, err := report.Describe(t)
-	if err != nil {
-		return err
-	}
-	about.Commands, about.Chance = r.commands(), curve
-	return writeFile("report", r.page, func(w io.Writer) error { return report.Write(w, recorded, about) })
 }

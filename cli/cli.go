@@ -145,7 +145,7 @@ it found a failure.`),
 	c.SetVersionTemplate("{{.Version}}\n")
 	c.SetHelpCommand(a.helpCommand())
 	c.AddCommand(a.listCommand(), a.planCommand(), a.runCommand(), a.sweepCommand(), a.mergeCommand(), a.shrinkCommand(), a.verifyCommand(), a.mutantsCommand(), a.traceCommand(), a.stateCommand(), a.checkCommand(), a.exportCommand(), a.explainCommand(), a.diffCommand(), a.viewCommand())
-	c.AddCommand(a.logsCommand(), a.filesCommand())
+	c.AddCommand(a.logsCommand(), a.filesCommand(), a.bugreportCommand())
 	if len(a.studies) > 0 {
 		c.AddCommand(a.studyCommand())
 	}
@@ -172,7 +172,7 @@ it found a failure.`),
 var tasks = []struct{ title, commands string }{
 	{"Get started", "init list try build"},
 	{"Find bugs", "sweep test check"},
-	{"Debug a failure", "run shrink verify explain logs stacks files diff plan trace view state export"},
+	{"Debug a failure", "run shrink verify explain bugreport logs stacks files diff plan trace view state export"},
 	{"Use many machines", "campaign worker merge"},
 	{"Measure", "mutants study"},
 	{"Other commands", ""}, // takes the rest

@@ -4,15 +4,17 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/chance"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/runlog"
 	"github.com/seedbed-sim/seedbed/internal/stacks"
+	"github.com/seedbed-sim/seedbed/internal/story"
 	"github.com/seedbed-sim/seedbed/internal/verify"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -27,7 +29,11 @@ operations that expose the violation, or the causally earlier events on the same
 faults and lost messages of the nodes involved, and the information that each node lacked. A valid run has no violation
 to explain.
 
-For a seed or a plan, the explanation opens with the moment at which the run became doomed. To find it, the run is repeated
+For real programs the explanation is a timeline of at most 40 lines: the faults, disk errors, lost writes, deletions, log
+lines, blocked goroutines and requests that the violation probably depends on, each with the code that made it. A trace
+alone gives no goroutines, no function names, and no comparison of its log with those of passing runs.
+
+For a seed or a plan, the explanation includes the moment at which the run became doomed. To find it, the run is repeated
 up to various steps and continued with other random draws and faults. A plot shows how many of these branches fail in the
 same way, over time. The result depends on --branches, but not on --workers.
 
@@ -43,14 +49,13 @@ or an operation such as #12.`,
 	}
 	which := newChoice(c, "explain", "this file")
 	value := newOption(c, "value", "V", "follow this value through the run", oneWord)
-	branches := newOption(c, "branches", "N", fmt.Sprintf("run this many branches; 0 for none (default %d for a real program, and up to %d for a model)",
-		verify.ProgramBranches, verify.ModelBranches), number(0, 100_000))
+	b := newBranching(c, fmt.Sprintf("run this many branches; 0 for none (default %d for a real program, and up to %d for a model)",
+		verify.ProgramBranches, verify.ModelBranches))
 	page := newOption(c, "report", "FILE", "write an HTML report with the plot to this file", path)
-	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if !which.seed.given && !which.plan.given && len(args) == 1 && isTrace(args[0]) {
-			if branches.value > 0 || page.given {
+			if b.budget.value > 0 || page.given {
 				return errors.New("--branches and --report run the scenario, which a trace cannot; give --seed N or --plan FILE")
 			}
 			file, err := trace.OpenFile(args[0])
@@ -58,7 +63,7 @@ or an operation such as #12.`,
 				return err
 			}
 			defer file.Close()
-			return a.explainTrace(file.Reader, value.value, asJSON.value)
+			return a.explainTrace(file.Reader, args[0], value.value, asJSON.value)
 		}
 		if err := exclude(c, "value", "branches", "branches explain a violation, not a value"); err != nil {
 			return err
@@ -67,7 +72,7 @@ or an operation such as #12.`,
 		if err := r.from(which, args); err != nil {
 			return err
 		}
-		return r.explain(value.value, branching{branches, workers.value}, asJSON.value)
+		return r.explain(value.value, b, asJSON.value)
 	}
 	return c
 }
@@ -83,10 +88,9 @@ func oneWord(text string) (string, error) {
 // storyJSON is a story as JSON.
 type storyJSON struct {
 	resultJSON
-	Chance   *chance.Curve     `json:"chance,omitempty"`
-	Story    []report.Sentence `json:"story"`
-	Suspects []stacks.Suspect  `json:"suspects,omitempty"`    // the goroutines that matter, if real programs hang
-	Unusual  runlog.Unusual    `json:"unusual_logs,omitzero"` // errors and warnings that passing runs lack
+	Chance *chance.Curve     `json:"chance,omitempty"`
+	Story  []report.Sentence `json:"story"`
+	programsJSON
 }
 
 // tracedJSON is what is told of a recording.
@@ -95,6 +99,22 @@ type tracedJSON struct {
 	Seed     uint64            `json:"seed,string"`
 	Verdict  string            `json:"verdict"`
 	Story    []report.Sentence `json:"story"`
+	programsJSON
+}
+
+// programsJSON is what only the story of real programs has.
+type programsJSON struct {
+	Events   []story.Event    `json:"events,omitempty"`
+	Commands []report.Command `json:"commands,omitempty"`
+	Suspects []stacks.Suspect `json:"suspects,omitempty"`    // all goroutines that matter, if the programs hang
+	Unusual  runlog.Unusual   `json:"unusual_logs,omitzero"` // all errors and warnings that passing runs lack
+}
+
+func newProgramsJSON(s *story.Story) programsJSON {
+	if s == nil {
+		return programsJSON{}
+	}
+	return programsJSON{s.Events, s.Commands, s.Suspects, s.Unusual}
 }
 
 // tell is the story of a run, or where a value in it comes from.
@@ -102,24 +122,33 @@ func tell(t *trace.Reader, value string) ([]report.Sentence, error) {
 	if value == "" {
 		return report.Story(t)
 	}
-	story, err := report.Trail(t, value)
-	if err == nil && len(story) == 0 {
+	trail, err := report.Trail(t, value)
+	if err == nil && len(trail) == 0 {
 		err = fmt.Errorf("no step mentions %s; spell the value as the trace command prints it", value)
 	}
-	return story, err
+	return trail, err
 }
 
-func (a *app) explainTrace(t *trace.Reader, value string, asJSON bool) error {
+func (a *app) explainTrace(t *trace.Reader, file, value string, asJSON bool) (err error) {
 	h := t.Header()
-	story, err := tell(t, value)
+	j := tracedJSON{Scenario: h.Scenario, Seed: h.Seed, Verdict: h.Verdict}
+	var programs *story.Story
+	if value != "" || !story.Applies(t) {
+		j.Story, err = tell(t, value)
+	} else if programs, err = story.Tell(story.Input{Trace: t, Program: a.again, Source: cmdline.Quote(file)}); err == nil {
+		j.Story, j.programsJSON = programs.Sentences(), newProgramsJSON(programs)
+	}
 	switch {
 	case err != nil:
 		return err
 	case asJSON:
-		return a.printJSON(tracedJSON{h.Scenario, h.Seed, h.Verdict, story})
+		return a.printJSON(j)
+	case programs != nil:
+		_, err := fmt.Fprint(a.stdout, programs)
+		return err
 	}
 	fmt.Fprintf(a.stdout, "%s  %s\n", seedLine(&h), h.Verdict)
-	return report.WriteStory(a.stdout, story)
+	return report.WriteStory(a.stdout, j.Story)
 }
 
 // explain runs the plan, recorded, and tells its story.
@@ -127,53 +156,64 @@ func (r *runner) explain(value string, b branching, asJSON bool) error {
 	if err := writable("report", r.page, "plan", r.file); err != nil {
 		return err
 	}
-	var file bytes.Buffer
-	result, err := r.scenario.Record(r.plan, harness.Options{}, &file)
+	t, recorded, err := r.record()
 	if err != nil {
 		return err
 	}
-	if !result.Expected {
+	if !r.result.Expected {
 		r.escalate(exitViolated)
 	}
-	t, err := trace.Open(bytes.NewReader(file.Bytes()), int64(file.Len()))
-	if err != nil {
-		return err
-	}
-	story, err := tell(t, value)
-	var suspects []stacks.Suspect
-	if err == nil && value == "" && r.scenario.Digest != "" && stacks.IsHang(result) {
-		suspects, err = stacks.FindSuspects(r.scenario, r.plan)
-	}
-	var unusual runlog.Unusual
-	if err == nil && value == "" && r.scenario.Digest != "" && result.Verdict == checkers.Invalid {
-		unusual = runlog.NewBaseline(r.scenario).FindUnusual(result)
+	j := storyJSON{resultJSON: newResultJSON(r.result)}
+	var programs *story.Story
+	if value != "" {
+		j.Story, err = tell(t, value)
+	} else if j.Chance, err = r.measureChance(t, b); err == nil {
+		programs, j.Story, err = r.tellStory(t, j.Chance)
 	}
 	if err != nil {
 		return err
-	}
-	var curve *chance.Curve
-	if r.result = result; value == "" {
-		if curve, err = r.measureChance(t, b); err != nil {
-			return err
-		}
 	}
 	if r.page != "" {
-		if err := r.writeChancePage(t, file.Bytes(), curve); err != nil {
+		page, err := story.Page(recorded, programs, report.About{Commands: r.commands(), Chance: j.Chance})
+		if err != nil {
+			return err
+		}
+		if err := writeFile("report", r.page, func(w io.Writer) error { _, err := w.Write(page); return err }); err != nil {
 			return err
 		}
 	}
-	if asJSON {
-		return r.printJSON(storyJSON{resultJSON: newResultJSON(result), Chance: curve, Story: story, Suspects: suspects, Unusual: unusual})
-	}
-	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", result.Scenario, result.Plan.Seed, result.Line())
-	r.printChance(curve)
-	err = report.WriteStory(r.stdout, story)
-	if text := unusual.String(); text != "" {
-		fmt.Fprintln(r.stdout, text)
-	}
-	if err != nil || len(suspects) == 0 {
+	switch {
+	case asJSON:
+		j.programsJSON = newProgramsJSON(programs)
+		return r.printJSON(j)
+	case programs != nil:
+		_, err := fmt.Fprint(r.stdout, programs)
 		return err
 	}
-	_, err = fmt.Fprintln(r.stdout, stacks.FormatSuspects(suspects))
-	return err
+	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", r.result.Scenario, r.plan.Seed, r.result.Line())
+	r.printChance(j.Chance)
+	return report.WriteStory(r.stdout, j.Story)
+}
+
+// record runs the plan, and returns its trace, open and as a file.
+func (r *runner) record() (t *trace.Reader, recorded []byte, err error) {
+	var file bytes.Buffer
+	if r.result, err = r.scenario.Record(r.plan, harness.Options{Watchdog: harness.ExitWatchdog(r.stderr)}, &file); err != nil {
+		return nil, nil, err
+	}
+	t, err = trace.Open(bytes.NewReader(file.Bytes()), int64(file.Len()))
+	return t, file.Bytes(), err
+}
+
+// tellStory returns the sentences of the run's story, and all of it if real programs violate a property. curve may be nil.
+func (r *runner) tellStory(t *trace.Reader, curve *chance.Curve) (*story.Story, []report.Sentence, error) {
+	if !story.Applies(t) {
+		sentences, err := report.Story(t)
+		return nil, sentences, err
+	}
+	s, err := story.Tell(story.Input{Trace: t, Scenario: r.scenario, Result: r.result, Chance: curve, Program: r.again, Source: r.source})
+	if err != nil {
+		return nil, nil, err
+	}
+	return s, s.Sentences(), nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/story"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -241,7 +242,17 @@ func (r *runner) writePages(recorded []byte) error {
 		return err
 	}
 	beside, links := report.Linear(r.page, linear)
-	page, err := report.File(recorded, r.commands(), links...)
+	t, err := trace.Open(bytes.NewReader(recorded), int64(len(recorded)))
+	if err != nil {
+		return err
+	}
+	var programs *story.Story
+	if story.Applies(t) && !r.result.Stopped { // its replays would go beyond --until-step
+		if programs, _, err = r.tellStory(t, nil); err != nil {
+			return err
+		}
+	}
+	page, err := story.Page(recorded, programs, report.About{Commands: r.commands(), Links: links})
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
+	"github.com/seedbed-sim/seedbed/internal/story"
 	"github.com/seedbed-sim/seedbed/report"
 )
 
@@ -312,7 +313,7 @@ func (s *sweep) confirm(scenario *harness.Scenario, f harness.Finding) (*found, 
 		return nil, err
 	}
 	beside, links := report.Linear(again.page, linear)
-	page, err := report.File(again.failure.Trace, again.file.list(s.again), links...)
+	page, err := story.Page(again.failure.Trace, nil, report.About{Commands: again.file.list(s.again), Links: links})
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/story"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -86,12 +87,20 @@ func (a *app) view(ctx context.Context, path string, window stepWindow) error {
 	if first > 1 || last < header.Steps {
 		query = fmt.Sprintf("?from=%d&to=%d", first, min(last, header.Steps))
 	}
+	about := report.About{Title: report.Title(t.Reader), Commands: a.commandsOf(path, &header)}
+	if story.Applies(t.Reader) { // the handler would tell it as it does a model's
+		s, err := story.Tell(story.Input{Trace: t.Reader})
+		if err != nil {
+			return err
+		}
+		about.Story = s.Sentences()
+	}
 	listener, err := report.Listen()
 	if err != nil {
 		return err
 	}
 	host := listener.Addr().String()
-	handler, err := report.Handler(file, info.Size(), report.About{Title: report.Title(t.Reader), Commands: a.commandsOf(path, &header)}, host)
+	handler, err := report.Handler(file, info.Size(), about, host)
 	if err != nil {
 		return err
 	}

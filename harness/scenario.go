@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/provenance"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -31,6 +32,8 @@ type Scenario struct {
 	// Digest identifies what the scenario runs besides this binary, such as a real program and its seedbed.yaml; it is empty
 	// for a model. Results with different digests are not merged, and a campaign rechecks its findings when it changes.
 	Digest string
+	// Programs are the real programs that were compiled for it, for bug reports.
+	Programs []provenance.Program
 
 	// Anomaly is empty for a model that is meant to be right. A demonstration names the property that must be found
 	// violated, as checkers.Property prints it; any other violation is a finding.

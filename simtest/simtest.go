@@ -47,6 +47,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/lint"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
+	"github.com/seedbed-sim/seedbed/internal/story"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -210,12 +211,12 @@ func keep(t *testing.T, s *harness.Scenario, f *harness.Failure, what choice) er
 	}
 	beside, links := report.Linear(base+".html", linear)
 	replay := choice{replay: filepath.Join(dir, base+".plan.json")}
-	page, err := report.File(f.Trace, []report.Command{
+	page, err := story.Page(f.Trace, nil, report.About{Links: links, Commands: []report.Command{
 		{For: "reproduce with this build", Line: what.again(t, f)},
 		{For: "reproduce with any build", Line: replay.again(t, f)},
 		{For: "shrink", Line: fmt.Sprintf("SEEDBED_SHRINK=%d %s", harness.DefaultShrinkRuns, what.line(t, f.First.Seed, 0))},
 		{For: "view the trace", Line: "go run github.com/seedbed-sim/seedbed/cmd/seedbed view " + quote(filepath.Join(dir, base+".trace"))},
-	}, links...)
+	}})
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/seedbed-sim/seedbed/internal/provenance"
 )
 
 // Options say what to build.
@@ -42,6 +44,8 @@ type Program struct {
 
 	Assertions []Assertion // that some run must come to
 	Deviations []Obstacle  // packages that are built otherwise than in production
+
+	Modules []provenance.Module // of its packages
 }
 
 // Build compiles a program. If it cannot be compiled, the error is a [ReleaseError], a list of [Obstacles], or what the go
@@ -72,7 +76,7 @@ func (p *preparation) build(ctx context.Context, file string) (_ *Program, err e
 	}
 	return &Program{
 		File: file, Package: p.main.ImportPath, Module: p.main.modulePath(), Release: p.release, Took: time.Since(p.start),
-		Assertions: assertions, Deviations: p.listDeviations(),
+		Assertions: assertions, Deviations: p.listDeviations(), Modules: p.listModules(),
 	}, nil
 }
 

@@ -185,7 +185,10 @@ type listed struct {
 	TestGoFiles, XTestGoFiles []string // in the package, and beside it
 }
 
-type module struct{ Path, Version, Dir, GoMod string }
+type module struct {
+	Path, Version, Dir, GoMod string
+	Replace                   *module
+}
 
 // isOwn reports whether a package is in the user's module or workspace.
 func (l *listed) isOwn() bool { return l.Module == nil || l.Module.Version == "" }

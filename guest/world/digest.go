@@ -6,16 +6,22 @@ import (
 	"hash"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/provenance"
 )
 
-// digest computes harness.Scenario.Digest from everything that a world reads from files.
-type digest struct{ hash.Hash }
+// digest computes harness.Scenario.Digest from everything that a world reads from files, and collects Scenario.Programs.
+type digest struct {
+	hash.Hash
+	programs *[]provenance.Program
+}
 
 // newDigest starts with the world's own file. A world that was not read from one is part of the binary.
 func (w *World) newDigest() digest {
-	d := digest{sha256.New()}
+	d := digest{sha256.New(), new([]provenance.Program)}
 	_ = d.addFile(w.Name)
 	return d
 }
@@ -28,6 +34,13 @@ func (d digest) addFile(file string) error {
 	defer f.Close()
 	_, err = io.Copy(d, f)
 	return err
+}
+
+func (d digest) noteProgram(built *build.Program) {
+	p := provenance.Program{Package: built.Package, Go: built.Release, Modules: built.Modules}
+	if !slices.ContainsFunc(*d.programs, func(o provenance.Program) bool { return o.Package == p.Package && slices.Equal(o.Modules, p.Modules) }) {
+		*d.programs = append(*d.programs, p)
+	}
 }
 
 // finish adds the files that nodes are given, and returns the digest.

@@ -66,7 +66,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	}
 	s := &harness.Scenario{
 		Name: name, Doc: w.describe(),
-		Space: w.faultSpace(), Tail: tail, Names: w.nodeNames(), Digest: inputs.finish(nodes),
+		Space: w.faultSpace(), Tail: tail, Names: w.nodeNames(), Digest: inputs.finish(nodes), Programs: *inputs.programs,
 		Facts: []string{"Started", "Ended"}, Memory: shared, Tripwires: w.tripwires(),
 		Review: func(t *harness.Tally) []harness.Remark { return w.reviewSweep(t, nodes) },
 		Build:  func(r *harness.Run) { w.buildRun(r, c) },
@@ -134,6 +134,7 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 			return nil, err
 		}
 		file, known = built.File, built.Assertions
+		inputs.noteProgram(built)
 	}
 	if err := inputs.addFile(file); err != nil {
 		return nil, err

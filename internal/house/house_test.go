@@ -32,6 +32,7 @@ var rules = []rule{
 	{pkg: "internal/layout"},   // how Go lays out values
 	{pkg: "internal/protobuf"}, // what protobuf messages say
 	{pkg: "internal/collect", linted: true},
+	{pkg: "internal/provenance"},
 	{pkg: "internal/packet", linted: true},
 	{pkg: "clock", linted: true},
 	{pkg: "sim", ours: "clock internal/layout internal/protobuf", linted: true},
@@ -56,10 +57,10 @@ var rules = []rule{
 	{pkg: "report", ours: "internal/chance trace nemesis sim clock internal/collect internal/wire internal/fileop"},
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
-	{pkg: "internal/verify", ours: "harness checkers nemesis trace sim clock internal/schedule internal/chance"},
-	{pkg: "harness", ours: "internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"},           // never a model
-	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},             // and no protocol
-	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"}, // any replicated log, and no protocol
+	{pkg: "internal/verify", ours: "internal/wire harness checkers nemesis trace sim clock internal/schedule internal/chance"},
+	{pkg: "harness", ours: "internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
+	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                       // and no protocol
+	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},           // any replicated log, and no protocol
 	{pkg: "internal/logline"},
 	{pkg: "internal/runlog", ours: "harness checkers nemesis trace sim clock internal/fileop internal/logline"},
 	{pkg: "internal/diskimage", ours: "harness nemesis disksim sim internal/fileop internal/volume"},
@@ -74,6 +75,9 @@ var rules = []rule{
 
 	{pkg: "internal/unwind"}, // reads the memory of Go programs
 	{pkg: "internal/stacks", ours: "internal/unwind harness checkers nemesis sim clock"}, // never WebAssembly
+
+	{pkg: "internal/story", ours: "harness report nemesis trace sim clock internal/chance internal/fileop internal/logline internal/runlog internal/stacks internal/unwind internal/wire"},
+	{pkg: "internal/bugreport", ours: "harness report trace internal/story internal/chance internal/logline internal/provenance internal/unwind"},
 
 	{pkg: "assert"}, // is compiled into users' programs
 	{pkg: "guest/wasi", linted: true},
@@ -92,8 +96,8 @@ var rules = []rule{
 	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
-	{pkg: "guest/world", ours: "internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build", ours: "guest/wasm internal/cache"},                                          // runs the go command, and knows no world
+	{pkg: "guest/world", ours: "internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/build", ours: "internal/provenance guest/wasm internal/cache"},                      // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
@@ -102,10 +106,10 @@ var rules = []rule{
 	{pkg: "studies", ours: "harness/measure scenarios/*/studies"},
 
 	// Front ends: only mains and tests import them.
-	{pkg: "simtest", ours: "internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
+	{pkg: "simtest", ours: "internal/story internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
 	{pkg: "simtest/clustertest", ours: "simtest guest/world"},
-	{pkg: "cli", ours: "internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
+	{pkg: "cli", ours: "internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},

@@ -7,38 +7,6 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/fileop"
 )
 
-// CrashLoss is a crash with what it took from its node's disk.
-type CrashLoss struct {
-	Crash  Entry          `json:"crash"`
-	Losses []fileop.Event `json:"losses"` // empty if everything was durable, or survived by chance
-}
-
-// CrashLosses returns each crash in a log.
-func CrashLosses(log []Entry) []CrashLoss {
-	var crashes []CrashLoss
-	latest := map[string]int{} // by node
-	for _, e := range log {
-		if i, crashed := latest[e.Node]; crashed && e.Kind == Disk && e.File.Lost {
-			crashes[i].Losses = append(crashes[i].Losses, *e.File)
-		} else if e.Kind == Crash {
-			latest[e.Node] = len(crashes)
-			crashes = append(crashes, CrashLoss{Crash: e})
-		}
-	}
-	return crashes
-}
-
-// HarmfulOperations returns the file operations in a log that the disk failed, and those that removed a file or discarded data.
-func HarmfulOperations(log []Entry) []Entry {
-	var list []Entry
-	for _, e := range log {
-		if e.Kind == Disk && (e.File.IsDiskError() || e.File.IsDestructive()) {
-			list = append(list, e)
-		}
-	}
-	return list
-}
-
 // FileHistory returns the entries about a path of one node, or about all that is below it, with the node's crashes. A file that was
 // renamed to the path is followed back to its creation. The result is empty if no operation concerns the path.
 func FileHistory(log []Entry, node, path string) []Entry {

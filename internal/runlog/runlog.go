@@ -42,6 +42,11 @@ type Entry struct {
 	File  *fileop.Event `json:"file,omitempty"`  // of a disk entry; zero where a trace has cut the text or omitted events
 }
 
+// IsTrouble reports whether the entry is an error or a warning that a program has logged.
+func (e *Entry) IsTrouble() bool {
+	return e.Kind == Output && (e.Level >= logline.Warn || e.Level == logline.None && logline.SoundsLikeTrouble(e.Text))
+}
+
 // FromTrace calls visit with each entry of a trace. A trace cuts long lines, and long bursts of lines; Replay does not.
 func FromTrace(t *trace.Reader, visit func(Entry)) error {
 	h := t.Header()

@@ -71,7 +71,7 @@ func (b *Baseline) takeSample(p nemesis.Plan) sample {
 // replayOutput calls visit with the errors and warnings of a run.
 func (b *Baseline) replayOutput(p nemesis.Plan, o harness.Options, visit func(Entry)) harness.Result {
 	c := &collector{run: &harness.Run{Scenario: b.scenario, Plan: p}, visit: func(e Entry) {
-		if e.Kind == Output && (e.Level >= logline.Warn || e.Level == logline.None && logline.SoundsLikeTrouble(e.Text)) {
+		if e.IsTrouble() {
 			visit(e)
 		}
 	}}

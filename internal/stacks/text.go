@@ -133,6 +133,19 @@ func (s *Suspect) headline() string {
 	return text
 }
 
+// Describe says what the goroutines wait for, as seen from the moment at which the first began to.
+func (s *Suspect) Describe() string {
+	text := countGoroutines(s.Count)
+	if s.waits() {
+		verb := " wait"
+		if s.Count == 1 {
+			verb = " waits"
+		}
+		text += fmt.Sprintf("%s from now on (%v)", verb, s.Seen.At.Sub(s.Since.At).Round(time.Millisecond))
+	}
+	return strings.TrimSuffix(text+": "+s.describeWait(1)+"; "+s.Reason, "; ")
+}
+
 // FormatSuspects prints the first few suspects in at most 12 lines, without a final newline. It is empty if there are none.
 func FormatSuspects(suspects []Suspect) string {
 	const mostSuspects, mostFrames = 5, 3

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/chance"
 	"github.com/seedbed-sim/seedbed/internal/schedule"
+	"github.com/seedbed-sim/seedbed/internal/wire"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -74,10 +75,17 @@ func Chance(ctx context.Context, s *harness.Scenario, failed *harness.Result, t 
 func describeEvent(t *trace.Reader, j *chance.Jump) (string, error) {
 	const most = 100 // characters
 	h := t.Header()
+	traffic, err := wire.Read(t)
+	if err != nil {
+		return "", err
+	}
 	var events []string
 	for step, err := range t.Window(j.FromStep+1, j.Step) {
 		if err != nil {
 			return "", err
+		}
+		if traffic.IsPacket(step.N) {
+			step.Text = cmp.Or(traffic.Label(step.N), "a packet")
 		}
 		switch {
 		case step.Kind == sim.KindFault:

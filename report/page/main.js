@@ -68,7 +68,7 @@ async function open(about, n, pair) {
 	const asked = new Asked(location.search), trace = await Trace.open(await source(about), asked.from, asked.to);
 	const run = new Run(trace, await loadTraffic(about, trace)), view = new View(trace, run, about);
 	view.part = asked.ends(trace);
-	if (violated(trace.header)) view.story = about.served ? story() : Promise.resolve(about.story ?? []);
+	if (violated(trace.header)) view.story = about.served && !about.story ? story() : Promise.resolve(about.story ?? []);
 	note(asked.trouble(trace.file));
 	view.hasPrograms = await trace.hasPrograms();
 	view.suffix = suffix;

@@ -1,0 +1,159 @@
+package cli_test
+
+import (
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/cli"
+	"github.com/seedbed-sim/seedbed/guest/world"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/report"
+)
+
+// checkStory checks the size of a story, and returns it with single spaces, so that patterns need not know where lines break.
+func checkStory(t *testing.T, text string) string {
+	t.Helper()
+	assert.LessOrEqual(t, strings.Count(text, "\n"), 40, text)
+	timeline := text[:strings.LastIndex(text, "\n\n")] // commands are not wrapped
+	for line := range strings.SplitSeq(timeline, "\n") {
+		assert.LessOrEqual(t, utf8.RuneCountInString(line), 140, line)
+	}
+	assert.NotRegexp(t, `\btcp \d+ (data|ack|probe|syn)`, text)
+	return strings.Join(strings.Fields(timeline), " ")
+}
+
+// The patterns name the cause that docs/bugs gives, and no time or step, so that a plan can be renewed.
+func TestStoriesOfFoundBugs(t *testing.T) {
+	t.Chdir("..")
+	registry := harness.NewRegistry()
+	registry.OpenFiles(func(file string) (*harness.Scenario, error) {
+		w, err := world.Read(file)
+		if err != nil {
+			return nil, err
+		}
+		return w.Scenario(t.Context(), io.Discard)
+	})
+	for _, bug := range []struct{ plan, cause string }{
+		{"raft-follower-forgotten", `sync data/raft.db failed: .*StoreLogs .*failed to append to logs.*goroutine waits .* at raft.netPipeline.AppendEntries`},
+		{"badger-compaction", `\.sst failed: no space left on device .*subcompact.* then: remove \S+\.sst .*runCompactDef`},
+		{"badger-failed-sync", `sync \S+\.vlog failed: .*Error while curlf sync.* at badger.valueLog.write`},
+		{"badger-missing-table", `sync \S+/MANIFEST failed: .*remove \S+\.sst`},
+		{"badger-empty-file", `\d+\.mem.*openMemTable`},
+		{"goleveldb-current-lost", `then: remove \S+/MANIFEST-\d+.*newManifest.*sync \S+/CURRENT.bak failed: .*setMeta`},
+		{"goleveldb-first-start", `(MANIFEST|CURRENT).*newManifest`},
+		{"rosedb-wal-torn-write", `\d+\.SEG: .*unsynced bytes lost.* written at wal\.`},
+		{"rosedb-wal-joined-entries", `write \S+\.SEG: .*failed: no space left on device.* at wal\.`},
+		{"tidwall-wal-torn-write", `unsynced bytes lost.* written at wal.Log.writeBatch`},
+	} {
+		t.Run(bug.plan, func(t *testing.T) {
+			var stdout, stderr strings.Builder
+			code := cli.Run([]string{"explain", "--plan", "docs/plans/found/" + bug.plan + ".json", "--branches", "0"}, &stdout, &stderr, registry)
+			require.Equal(t, 1, code, "%s%s", &stdout, &stderr)
+			t.Log("\n" + stdout.String())
+			assert.Regexp(t, bug.cause, checkStory(t, stdout.String()))
+		})
+	}
+}
+
+func TestStoryOfALostWrite(t *testing.T) {
+	s := newProgramSession(t, "seedbed.yaml", powerFailure)
+	page := filepath.Join(t.TempDir(), "page.html")
+	text := checkStory(t, s.run(1, "explain", "--plan", s.file, "--branches", "12", "--report", page))
+	assert.Regexp(t, `LoseUnsynced\{n1\}: the machine crashes, and boots at 2.000s .*`+
+		`index: 5 unsynced bytes lost, never synced written at main.main \(main.go:34\) .*`+
+		`logs: \[ERR\] only 2 files are whole \(in no passing run\) at main.main \(main.go:25\) .*the violation is logged at main.main \(main.go:26\)$`, text)
+	assert.Contains(t, text, "from 12 runs")
+	assert.NotContains(t, text, "[WARN]", "passing runs log it too")
+	assert.Equal(t, 1, strings.Count(text, "inconsistent"))
+
+	var j struct {
+		Story  []report.Sentence
+		Events []struct {
+			Kind  string
+			File  struct{ Path string }
+			Stack []struct{ Function string }
+		}
+	}
+	require.NoError(t, json.Unmarshal([]byte(s.run(1, "explain", "--plan", s.file, "--branches", "12", "--json")), &j))
+	require.Len(t, j.Story, len(j.Events))
+	html, err := os.ReadFile(page)
+	require.NoError(t, err)
+	var lost []string
+	for i, e := range j.Events {
+		if e.Kind == "loss" {
+			lost = append(lost, e.File.Path, e.Stack[len(e.Stack)-1].Function)
+		}
+		sentence, err := json.Marshal(j.Story[i])
+		require.NoError(t, err)
+		assert.Contains(t, string(html), string(sentence))
+	}
+	assert.Equal(t, []string{"index", "main.main"}, lost)
+
+	s.run(1, "run", "--plan", s.file, "--trace", s.trace)
+	assert.Contains(t, checkStory(t, s.run(0, "explain", s.trace)), "index: 5 unsynced bytes lost, never synced written at main.go:34")
+}
+
+func TestStoryOfManyFaultsStaysShort(t *testing.T) {
+	var faults []nemesis.Event
+	for i := range time.Duration(50) {
+		at := 100*time.Millisecond + i*10*time.Millisecond
+		faults = append(faults, nemesis.Event{At: at, Until: at + time.Millisecond, Fault: nemesis.Pause{Target: nemesis.Target{Node: 1}}})
+	}
+	s := newProgramSession(t, "seedbed.yaml", append(faults, powerFailure)...)
+	output := s.run(1, "explain", "--plan", s.file, "--branches", "0")
+	assert.Regexp(t, `43 other faults omitted.*LoseUnsynced.*index: 5 unsynced bytes lost`, checkStory(t, output))
+	assert.Contains(t, output, " shrink --plan ")
+}
+
+// stripCode returns what Markdown has outside fenced blocks, by CommonMark's rule for closing one.
+func stripCode(t *testing.T, markdown string) (prose []string) {
+	fence := ""
+	for line := range strings.SplitSeq(markdown, "\n") {
+		switch trimmed := strings.TrimSpace(line); {
+		case fence == "" && strings.HasPrefix(line, "```"):
+			fence = line[:len(line)-len(strings.TrimLeft(line, "`"))]
+		case fence == "":
+			prose = append(prose, line)
+		case strings.HasPrefix(trimmed, fence):
+			require.Equal(t, fence, line, "only the report's own fence may close a block")
+			fence = ""
+		}
+	}
+	require.Empty(t, fence)
+	return prose
+}
+
+func TestBugReportOfAProgram(t *testing.T) {
+	s := newProgramSession(t, "hostile.yaml")
+	directory, err := os.Getwd()
+	require.NoError(t, err)
+	out := filepath.Join(t.TempDir(), "bug.md")
+	s.run(0, "bugreport", filepath.Join(directory, "testdata/forgetful/hostile.yaml"), "--seed", "1", "--out", out)
+	data, err := os.ReadFile(out)
+	require.NoError(t, err)
+	text := string(data)
+	prose := stripCode(t, text)
+	assert.Equal(t, "# `testdata/forgetful/hostile.yaml` violates ```` always \"it prints no ``` @markup\" ````", prose[0])
+	assert.NotRegexp(t, `@|<script|<img|\]\(`, strings.Join(prose[1:], "\n"))
+	assert.Regexp(t, `(?s)<script>.*misbehave.go:\d+.*/forgetful +go1\.\d+.*seedbed +\(local\).*@everyone.* verify bug.json`, text)
+	for _, unwanted := range []string{directory, "\x1b", "\u202e"} {
+		assert.NotContains(t, text, unwanted)
+	}
+
+	_, plan, _ := strings.Cut(text, "```json\n")
+	plan, _, _ = strings.Cut(plan, "```")
+	require.NoError(t, os.WriteFile(s.file, []byte(plan), 0o666))
+	assert.Contains(t, s.run(1, "run", "--plan", s.file), "it prints no")
+
+	assert.Contains(t, s.run(2, "bugreport", "--plan", newProgramSession(t, "seedbed.yaml").file), "has no violation to report")
+}

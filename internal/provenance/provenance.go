@@ -1,0 +1,18 @@
+// Package provenance describes the source code of a cluster's programs, for bug reports. Package guest/build fills it in.
+package provenance
+
+// Program is a main package, with the modules that it was built from.
+type Program struct {
+	Package string   `json:"package"`
+	Go      string   `json:"go"` // the release that compiled it
+	Modules []Module `json:"modules"`
+}
+
+// Module is a module that provides packages to a program.
+type Module struct {
+	Path     string `json:"path"`
+	Version  string `json:"version,omitempty"`     // empty for source code in a local directory
+	Replaced string `json:"replaced_by,omitempty"` // the path of the module that is used instead; Version is then that module's
+	Main     bool   `json:"main,omitempty"`
+	Direct   bool   `json:"direct,omitempty"` // a package of the main module, or a local one, imports it
+}
