@@ -38,7 +38,7 @@ func (d digest) addFile(file string) error {
 
 func (d digest) noteProgram(built *build.Program) {
 	p := provenance.Program{Package: built.Package, Go: built.Release, Modules: built.Modules}
-	if !slices.ContainsFunc(*d.programs, func(o provenance.Program) bool { return o.Package == p.Package && slices.Equal(o.Modules, p.Modules) }) {
+	if !slices.ContainsFunc(*d.programs, p.Equal) {
 		*d.programs = append(*d.programs, p)
 	}
 }

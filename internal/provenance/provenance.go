@@ -1,11 +1,18 @@
 // Package provenance describes the source code of a cluster's programs, for bug reports. Package guest/build fills it in.
 package provenance
 
+import "slices"
+
 // Program is a main package, with the modules that it was built from.
 type Program struct {
 	Package string   `json:"package"`
 	Go      string   `json:"go"` // the release that compiled it
 	Modules []Module `json:"modules"`
+}
+
+// Equal reports whether two programs were built from the same versions.
+func (p Program) Equal(q Program) bool {
+	return p.Package == q.Package && p.Go == q.Go && slices.Equal(p.Modules, q.Modules)
 }
 
 // Module is a module that provides packages to a program.
