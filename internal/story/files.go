@@ -30,7 +30,7 @@ const (
 // files that the violation names. If there is none of that, it tells the latest deletions.
 func (r *run) proposeFileEvents() []Event {
 	isNamed := r.matchNamedFiles()
-	events := slices.Concat(r.proposeNamedFiles(isNamed), r.proposeDiskErrors(), r.proposeLosses(isNamed))
+	events := slices.Concat(r.proposeNamedFiles(isNamed), r.proposeDiskErrors(), r.proposeLosses(isNamed), r.proposeOrphanedSync())
 	if r.header.IsLiveness() {
 		return events
 	}
@@ -227,6 +227,16 @@ func (r *run) findLastChange(loss *entry) int {
 		}
 	}
 	return 0
+}
+
+// proposeOrphanedSync tells the first sync of a file that has no name any more. The program takes that data for durable, but no
+// restart can find it.
+func (r *run) proposeOrphanedSync() []Event {
+	syncs := r.listFileEntries(func(e *entry) bool { return e.File.Deleted && e.File.Op == fileop.Sync && e.File.Err == "" })
+	if len(syncs) == 0 {
+		return nil
+	}
+	return []Event{describeGroup(groupBySite(syncs)[0], likely, "")}
 }
 
 // proposeInterruptedWork tells what a program was doing to its files when it was last crashed or killed. A crash between two
