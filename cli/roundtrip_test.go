@@ -199,7 +199,9 @@ func TestExplain(t *testing.T) {
 	}
 	seedbed(t, registry, &j, "explain", staleKV.Name, "--seed", strconv.Itoa(seed), "--json")
 	require.Equal(t, `always "linearizable"`, j.Property)
-	require.Equal(t, strings.Count(out.String(), "\n")-1, len(j.Story))
+	const verdictAndChance = 3 // lines that are no part of the story
+	require.Contains(t, out.String(), "\nchance of failing ")
+	require.Equal(t, strings.Count(out.String(), "\n")-verdictAndChance, len(j.Story))
 	out.Reset()
 	require.Zero(t, cli.Run([]string{"explain", "raft/kv", "--seed", "7"}, &out, &stderr, registry), stderr.String())
 	require.Equal(t, "raft/kv seed=7  valid\n", out.String())

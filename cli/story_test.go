@@ -45,6 +45,7 @@ func TestStoriesOfFoundBugs(t *testing.T) {
 	})
 	for _, bug := range []struct{ plan, cause string }{
 		{"raft-follower-forgotten", `sync data/raft.db failed: .*StoreLogs .*failed to append to logs.*goroutine waits .* at raft.netPipeline.AppendEntries`},
+		{"bbolt-failed-sync", `sync data/raft.db failed: input/output error[^←]*← Tx.writeMeta .*it panics`},
 		{"badger-compaction", `\.sst failed: no space left on device .*subcompact.* then: remove \S+\.sst .*runCompactDef`},
 		{"badger-failed-sync", `sync \S+\.vlog failed: .*Error while curlf sync.* at badger.valueLog.write`},
 		{"badger-missing-table", `sync \S+/MANIFEST failed: .*remove \S+\.sst`},

@@ -266,7 +266,7 @@ func TestSmallRaft(t *testing.T) {
 }
 
 // volatile is what differs from run to run, or between machines: times of the wall clock, who built it.
-var volatile = regexp.MustCompile(`[\d.]+(ns|µs|ms|s) (wall|of CPU time)|by go1\S+ in \S+|\t[\d.]+s\n|\([\d.]+s\)|and [\d.]+m?s\n|go1[\w.]* \w+\n`)
+var volatile = regexp.MustCompile(`[\d.]+(ns|µs|ms|s) (wall|of CPU time)|by go1\S+ in \S+|\t[\d.]+s\n|\([\d.]+s\)|and [\d.]+m?s\n|go1[\w.]* \w+\n|build [0-9a-f]{12}`)
 
 // progress is what sweeps print if they take long, as they do where much else runs.
 var progress = regexp.MustCompile(`(?m)^[\dhms]+: \d+( of \d+)? seeds, \d+ failed, [\d.]+k? seeds/s; .*\n`)

@@ -98,7 +98,7 @@ func (b *broker) read(r *Request) (result Result) {
 	case b.trait == "gap in "+r.Kind:
 		result.Records = slices.Delete(records, 1, 2)
 	case b.trait == "repeat in "+r.Kind:
-		result.Records = append(records, records[1])
+		result.Records = slices.Concat(records, records[1:2])
 	case b.trait == "late "+r.Kind:
 		result.Records = records[1:]
 	case b.trait == "early "+r.Kind:
