@@ -46,9 +46,13 @@ func (t *trials) shrinkProgram() {
 	if faults > 1 && len(t.smallest.Plan.Ops) < ops { // fewer operations may need fewer faults
 		s.dropItems(faultList)
 	}
-	t.budget = min(t.budget, t.runs+max(tidyRuns, int(tidySteps/(t.smallest.Steps+1))))
+	budget := t.budget
+	t.budget = min(budget, t.runs+max(tidyRuns, int(tidySteps/(t.smallest.Steps+1))))
 	t.smallest.Plan.Shrink(failedAt(t.smallest), s.findTidier)
 	t.smallest.Plan.Simplify(failedAt(t.smallest), s.findTidier)
+	// Simpler numbers can leave an item without effect, such as a fault that has moved to before the boot.
+	t.budget = min(budget, t.runs+tidyRuns)
+	t.smallest.Plan.Polish(failedAt(t.smallest), s.findRobust)
 }
 
 // nextSchedule returns the plan under a schedule that no candidate has had.
@@ -218,8 +222,20 @@ func (b beliefs) afterPass(set []int, rate float64) beliefs {
 
 // findTidier is the nemesis.Oracle for everything but the removal of faults and operations. Each candidate gets one run.
 func (s *programShrinker) findTidier(plans []nemesis.Plan) (int, time.Duration) {
+	now := s.smallest.Plan
+	return s.findRobustAmong(plans, func(p *nemesis.Plan) bool {
+		return p.Seed == now.Seed && len(p.Faults) == len(now.Faults) && len(p.Ops) == len(now.Ops)
+	})
+}
+
+// findRobust is the nemesis.Oracle for candidates that fail under their own schedule, and under enough others.
+func (s *programShrinker) findRobust(plans []nemesis.Plan) (int, time.Duration) {
+	return s.findRobustAmong(plans, func(*nemesis.Plan) bool { return true })
+}
+
+func (s *programShrinker) findRobustAmong(plans []nemesis.Plan, worthRunning func(p *nemesis.Plan) bool) (int, time.Duration) {
 	for i, p := range plans {
-		if now := &s.smallest.Plan; p.Seed != now.Seed || len(p.Faults) < len(now.Faults) || len(p.Ops) < len(now.Ops) || s.exhausted() {
+		if !worthRunning(&p) || s.exhausted() {
 			continue
 		}
 		if _, r := s.firstFailure([]nemesis.Plan{p}); r != nil && s.measureRate(p, s.required) == s.required {
