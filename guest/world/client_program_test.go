@@ -62,6 +62,12 @@ func TestFaultsStrikeTheClientMachine(t *testing.T) {
 	assert.Positive(t, struck)
 }
 
+func TestTheClientMachineIsNoPeerOfASingleServer(t *testing.T) {
+	tally := sweepSeeds(t, openLines(t, "", linesClient+"\n  faults: [pause]"), 2)
+	assert.Empty(t, summaries(tally))
+	assert.True(t, tally.AsExpected())
+}
+
 func TestTheClientProgramPerformsActions(t *testing.T) {
 	s := openLines(t, "", linesClient+"\noperators: {compact: {client: true}}\noutput: [{match: 'operator: compact n1 through n1', fact: Compacted}]")
 	var succeeded, printed int64

@@ -32,7 +32,15 @@ func (l Line) mustMatch() bool { return l.OneNode != "" || l.Fact != "" || l.Rol
 // expectsContact is false for Maelstrom, some of whose workloads need no messages between nodes, and for spares, which may never start.
 func (w *World) expectsContact(id sim.NodeID) bool {
 	g := w.groupOf(id)
-	return len(w.Nodes)-len(g.spares) > 1 && !g.IndependentNodes && w.Maelstrom.Workload == "" && !slices.Contains(g.spares, id)
+	return len(w.servers())-len(g.spares) > 1 && !g.IndependentNodes && w.Maelstrom.Workload == "" && !slices.Contains(g.spares, id)
+}
+
+// servers returns the nodes without the client program's machine, which is the last node if faults strike it.
+func (w *World) servers() Nodes {
+	if last := len(w.Nodes) - 1; last >= 0 && w.Nodes[last].group.configure != nil {
+		return w.Nodes[:last]
+	}
+	return w.Nodes
 }
 
 // watchContacts returns the function to call when two nodes have communicated. A node must do so within its group, unless it is
@@ -78,7 +86,7 @@ func (w *World) reviewContacts(t *harness.Tally, never []string, nodes []guest.O
 	}
 	var silent []string
 	var commands strings.Builder
-	for i, n := range w.Nodes {
+	for i, n := range w.servers() {
 		if slices.Contains(never, nodeConnects(n)) {
 			silent = append(silent, n.Name)
 		}
@@ -91,7 +99,7 @@ func (w *World) reviewContacts(t *harness.Tally, never []string, nodes []guest.O
 	if len(w.Groups) > 0 {
 		peer += " of the same group"
 	}
-	if len(silent) == len(w.Nodes) {
+	if len(silent) == len(w.servers()) {
 		who = "the nodes"
 	}
 	return append(remarks, harness.Remark{Fails: true, Summary: who + " never exchanged a packet", Detail: fmt.Sprintf(
