@@ -62,6 +62,10 @@ func drawHoldTime(_ nemesis.Op, _ []nemesis.Op, below func(n int) int) string {
 func holdLock(c *Client, r Request) bool {
 	result, outcome := c.Call(r)
 	if outcome == sim.OK && result.OK {
+		if c.clients.acquiredLocks[r.Key] {
+			c.clients.countReacquired()
+		}
+		c.clients.acquiredLocks[r.Key] = true
 		c.Sleep(r.hold)
 	}
 	if outcome == sim.Info || result.OK {
