@@ -198,7 +198,7 @@ func (m *clientMachine) attempt(p *sim.Proc, node sim.NodeID, r *workload.Reques
 		}
 		switch response.Outcome {
 		case "ok":
-			return workload.Reply{Outcome: sim.OK, Result: response.Result, Text: "ok"}
+			return workload.Reply{Outcome: sim.OK, Result: response.Result, Text: "no error, but not the result that it waits for"}
 		case "fail", "aborted":
 			return workload.Reply{Outcome: sim.Fail, Text: response.Error, Aborted: response.Outcome == "aborted"}
 		case "unsupported":

@@ -135,9 +135,6 @@ func (w *World) reviewClients(t *harness.Tally, never []string) (remarks []harne
 		} else if selected.Offers("cas") && slices.Contains(never, workload.CASSucceeds) {
 			remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: "no cas succeeded",
 				Detail: at + ": no cas ever swapped; check its request, or that the client program sets Result.OK"})
-		} else if selected.Offers("acquire") && slices.Contains(never, workload.LockReacquired) {
-			remarks = append(remarks, harness.Remark{Fails: t.Seeds >= harness.MinSeeds, Summary: "no lock was acquired twice",
-				Detail: at + ": no lock was ever acquired a second time, so mutual exclusion was not tested; check that release frees the lock"})
 		}
 		if !slices.ContainsFunc(selected.Offered, func(o *workload.Operation) bool { return o.Output != nil }) {
 			remarks = append(remarks, harness.Remark{Summary: "nothing was read",

@@ -172,13 +172,6 @@ func TestOperationsThatCheckNothingAreReported(t *testing.T) {
 	assert.Equal(t, []string{"unknown outcomes: HTTP 502"}, summaries(sweepSeeds(t, scenarioOfServers(w, flaky), 1)))
 }
 
-func TestLocksThatAreNeverFreedAreReported(t *testing.T) {
-	for release, want := range map[string][]string{"DELETE": nil, "COUNT": {"no lock was acquired twice"}} {
-		w := mustReadText(t, clients+"    acquire: LOCK /{key}\n    release: "+release+" /{key}\n  model: lock")
-		assert.Equal(t, want, summaries(sweepSeeds(t, scenarioOfServers(w, serve(store{}, 1, nil)), 1)), release)
-	}
-}
-
 func TestDifferentErrorsAreDifferentFindings(t *testing.T) {
 	const same = "2000/01/01 00:00:%02d.123 n%d: key %c: lost v%[1]d at 0x%[1]x"
 	assert.Equal(t, "key #: lost # at #", symptomOf(fmt.Sprintf(same, 17, 1, 'a')))

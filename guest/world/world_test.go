@@ -65,11 +65,6 @@ func (s store) answer(r *http.Request, value string) (status int, text string) {
 		return http.StatusOK, fmt.Sprint(len(values))
 	case "PUT":
 		s[r.URL.Path] = []string{value}
-	case "LOCK":
-		if there {
-			return http.StatusNotFound, ""
-		}
-		s[r.URL.Path] = []string{value}
 	case "APPEND":
 		s[r.URL.Path] = append(values, value)
 	case "DELETE":

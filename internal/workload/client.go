@@ -27,12 +27,13 @@ type Client struct {
 	consumer consumer
 	credit   int // so many more final reads count as progress: a queue that never empties must not keep a run going
 
-	latest    string                // kind of operation
-	replies   map[sim.NodeID]string // the latest of each node
-	misrouted map[route]bool        // by the latest attempt
-	pinned    bool                  // it waits for the current node to stop misrouting
-	probing   bool
-	served    bool
+	answeredAt time.Duration         // when an operation of the final phase last succeeded
+	latest     string                // kind of operation
+	replies    map[sim.NodeID]string // the latest of each node
+	misrouted  map[route]bool        // by the latest attempt
+	pinned     bool                  // it waits for the current node to stop misrouting
+	probing    bool
+	served     bool
 }
 
 // route is a kind of operation at one node.
@@ -43,7 +44,9 @@ type route struct {
 
 const (
 	retryPause = 50 * time.Millisecond
-	noDeadline = time.Duration(math.MaxInt64)
+	// stalledAfter is how long a client fails after the faults before it retries less often.
+	stalledAfter = 10 * time.Second
+	noDeadline   = time.Duration(math.MaxInt64)
 )
 
 // runPlan performs the client's operations of the plan, each at its time, until the faults are over.
@@ -101,6 +104,7 @@ func (c *Client) Call(r Request) (Result, sim.Outcome) {
 		switch {
 		case reply.Outcome == sim.OK:
 			if c.credit > 0 {
+				c.answeredAt = c.proc.Elapsed()
 				c.credit--
 				cs.progress++
 			}
@@ -157,7 +161,11 @@ func (c *Client) CallUntilOK(r Request) Result {
 func (c *Client) MoveOn() {
 	servers := c.clients.Servers()
 	c.moveTo(servers[(slices.Index(servers, c.node)+1)%len(servers)])
-	c.Sleep(retryPause)
+	pause := retryPause
+	if c.proc.Elapsed()-max(c.answeredAt, time.Duration(c.clients.run.QuietFrom())) > stalledAfter {
+		pause = max(pause, c.clients.Recovery/120) // the run will probably fail, and each attempt costs CPU time
+	}
+	c.Sleep(pause)
 }
 
 func (c *Client) moveTo(node sim.NodeID) {

@@ -49,17 +49,10 @@ type Clients struct {
 	done     bool
 
 	countSwap func()
-
-	acquiredLocks   map[string]bool
-	countReacquired func()
 }
 
 // CASSucceeds is the coverage point of a cas that swaps.
 const CASSucceeds = "a cas swaps"
-
-// LockReacquired is the coverage point of a lock that gets a second owner. An acquire may fail at any time, so locks that are never
-// freed satisfy the checker.
-const LockReacquired = "a lock is acquired again"
 
 // Start adds the plan's clients to a run.
 func Start(r *harness.Run, config Config) *Clients {
@@ -69,9 +62,6 @@ func Start(r *harness.Run, config Config) *Clients {
 	}
 	if slices.ContainsFunc(cs.Workloads, func(w *Selected) bool { return slices.Contains(w.Offered, compareAndSet) }) {
 		cs.countSwap = r.Situation(CASSucceeds)
-	}
-	if slices.ContainsFunc(cs.Workloads, func(w *Selected) bool { return w.Offers("acquire") }) {
-		cs.acquiredLocks, cs.countReacquired = map[string]bool{}, r.Situation(LockReacquired)
 	}
 	r.AddClients(func(number int, ops []nemesis.Op) sim.Node {
 		return &clientNode{clients: cs, Node: sim.Spawn(func(p *sim.Proc) {

@@ -23,6 +23,7 @@ func (c *Client) runFinalPhase() {
 				c.MoveOn() // a node that stays cut off may accept each write, and never learn its outcome
 			}
 			cs.progress++
+			c.answeredAt = c.proc.Elapsed()
 		}
 		c.probing = false
 		c.revisitMisroutingNodes()

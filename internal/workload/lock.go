@@ -3,6 +3,7 @@ package workload
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 // names the owner, so that a late release cannot free the lock of another acquire.
 var Lock = &Workload{
 	Name:    "lock",
-	Levels:  []Level{{Name: "linearizable", Property: "a lock has one holder at a time", Fresh: true, Check: checkLocks}},
+	Levels:  []Level{{Name: "linearizable", Property: "a lock has one holder, until it is released", Fresh: true, Check: checkLocks}},
 	ReadAll: func(*Client, []string) {},
 	Operations: []*Operation{
 		{
@@ -62,10 +63,6 @@ func drawHoldTime(_ nemesis.Op, _ []nemesis.Op, below func(n int) int) string {
 func holdLock(c *Client, r Request) bool {
 	result, outcome := c.Call(r)
 	if outcome == sim.OK && result.OK {
-		if c.clients.acquiredLocks[r.Key] {
-			c.clients.countReacquired()
-		}
-		c.clients.acquiredLocks[r.Key] = true
 		c.Sleep(r.hold)
 	}
 	if outcome == sim.Info || result.OK {
@@ -74,8 +71,9 @@ func holdLock(c *Client, r Request) bool {
 	return outcome == sim.OK && result.OK
 }
 
-// checkLocks checks mutual exclusion, and that fencing tokens grow. An owner holds its lock for certain from the return of its acquire
-// until it calls release, but no longer than History.Lease from the call of its acquire.
+// checkLocks checks mutual exclusion, that fencing tokens grow, and that releases free locks.
+// An owner holds its lock for certain from the return of its acquire until it calls release,
+// but no longer than History.Lease from the call of its acquire.
 func checkLocks(h *History) checkers.Result {
 	var holds []*sim.Op
 	releasedAt := map[release]uint64{}
@@ -115,6 +113,40 @@ func checkLocks(h *History) checkers.Result {
 				r.Detail = fmt.Sprintf("%v acquired lock %s with token %d, after %v had with token %d", second.Client, a.Lock, tokens[1], first.Client, tokens[0])
 				return r
 			}
+		}
+	}
+	return findLeakedLock(h.Ops)
+}
+
+// findLeakedLock looks for an acquire that found its lock taken although nobody can have held it, or competed for it.
+func findLeakedLock(ops []*sim.Op) checkers.Result {
+	freedAt := map[release]*sim.Op{}
+	for _, op := range ops {
+		if r, ok := op.Input.(release); ok && op.Outcome == sim.OK {
+			freedAt[r] = op
+		}
+	}
+	for _, refused := range ops {
+		if out, ok := refused.Output.(acquired); !ok || out.OK {
+			continue
+		}
+		lock, witnesses := refused.Input.(acquire).Lock, []*sim.Op{refused}
+		mayBeTaken := slices.ContainsFunc(ops, func(other *sim.Op) bool {
+			a, ok := other.Input.(acquire)
+			if !ok || other == refused || a.Lock != lock || other.Call > refused.Return {
+				return false
+			}
+			if out, _ := other.Output.(acquired); out.OK {
+				freed := freedAt[release(a)]
+				witnesses = []*sim.Op{other, freed, refused}
+				return freed == nil || freed.Return >= refused.Call
+			}
+			// An acquire with an unknown outcome may take effect at any time, even after its release.
+			return other.Outcome != sim.OK && other.Outcome != sim.Fail || other.Return >= refused.Call
+		})
+		if !mayBeTaken {
+			return checkers.Result{Verdict: checkers.Invalid, Anomaly: "leaked lock", Ops: witnesses,
+				Detail: fmt.Sprintf("%v found lock %s taken at %v, although every owner had released it", refused.Client, lock, refused.Ended)}
 		}
 	}
 	return checkers.Result{Verdict: checkers.Valid}

@@ -93,7 +93,7 @@ func (s *store) apply(r *Request) (result Result) {
 	case "acquire":
 		result = s.acquire(key, r.Value)
 	case "release":
-		if s.values[key] == r.Value {
+		if s.values[key] == r.Value && !s.hits("leaks") {
 			delete(s.values, key)
 		}
 	}
@@ -252,6 +252,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{models: "queue", bug: "redelivers"}:                        declare + "at-least-once",
 		{models: "queue", level: "at-least-once", bug: "drops"}:     `lost element`,
 		{models: "lock", bug: "shares"}:                             `mutual exclusion violated`,
+		{models: "lock", bug: "leaks"}:                              `leaked lock`,
 		{models: "lock", bug: "reuses"}:                             `nonmonotonic fencing token`,
 		{models: "lock", lease: time.Millisecond, claimed: 1 << 30}: `mutual exclusion violated`,
 		{models: "keys bank", bug: "half"}:                          `"bank: no money is created or lost"`,
