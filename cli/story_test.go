@@ -32,9 +32,7 @@ func checkStory(t *testing.T, text string) string {
 	return strings.Join(strings.Fields(timeline), " ")
 }
 
-// The patterns name the cause that docs/bugs gives, and no time or step, so that a plan can be renewed.
-func TestStoriesOfFoundBugs(t *testing.T) {
-	t.Chdir("..")
+func newSpecRegistry(t *testing.T) *harness.Registry {
 	registry := harness.NewRegistry()
 	registry.OpenFiles(func(file string) (*harness.Scenario, error) {
 		w, err := world.Read(file)
@@ -43,6 +41,13 @@ func TestStoriesOfFoundBugs(t *testing.T) {
 		}
 		return w.Scenario(t.Context(), io.Discard)
 	})
+	return registry
+}
+
+// The patterns name the cause that docs/bugs gives, and no time or step, so that a plan can be renewed.
+func TestStoriesOfFoundBugs(t *testing.T) {
+	t.Chdir("..")
+	registry := newSpecRegistry(t)
 	for _, bug := range []struct{ plan, cause string }{
 		{"raft-follower-forgotten", `sync data/raft.db failed: .*StoreLogs .*failed to append to logs.*goroutine waits .* at raft.netPipeline.AppendEntries`},
 		{"bbolt-failed-sync", `sync data/raft.db failed: input/output error[^←]*← Tx.writeMeta .*it panics`},
@@ -114,6 +119,16 @@ func TestStoryOfManyFaultsStaysShort(t *testing.T) {
 	output := s.run(1, "explain", "--plan", s.file, "--branches", "0")
 	assert.Regexp(t, `43 other faults omitted.*LoseUnsynced.*index: 5 unsynced bytes lost`, checkStory(t, output))
 	assert.Contains(t, output, " shrink --plan ")
+}
+
+func TestStoryOfAProgramThatKeepsExiting(t *testing.T) {
+	program, err := filepath.Abs("../guest/world/testdata/leader")
+	require.NoError(t, err)
+	spec := filepath.Join(t.TempDir(), "seedbed.yaml")
+	require.NoError(t, os.WriteFile(spec, []byte("program: "+program+"\nnodes: 1\nargs: fails\nrecovery: 5s\nfaults: {time: 1s}"), 0o644))
+	var stdout, stderr strings.Builder
+	require.Equal(t, 1, cli.Run([]string{"explain", spec, "--seed", "1", "--branches", "0"}, &stdout, &stderr, newSpecRegistry(t)), &stderr)
+	assert.Regexp(t, `logs: cannot lead at main.main \(main.go:\d+\)`, strings.Join(strings.Fields(stdout.String()), " "))
 }
 
 // stripCode returns what Markdown has outside fenced blocks, by CommonMark's rule for closing one.

@@ -55,7 +55,7 @@ or I/O error; 3 the failure is not deterministic; 4 no failure occurs, but the e
 		if plan.given {
 			args = append(args, plan.value)
 		}
-		if len(args) != 1 || isFolder(args[0]) {
+		if len(args) != 1 || isFolder(args[0]) || harness.IsFile(args[0]) {
 			return errors.New("verify takes one file, a plan or a finding, such as findings/some-finding.json")
 		}
 		if err := exclude(c, "record", "save", "--record updates the file itself, and --save writes another"); err != nil {

@@ -145,3 +145,9 @@ func TestWrongClientsGetOneClearError(t *testing.T) {
 		assert.ErrorContains(t, err, want)
 	}
 }
+
+func TestAMistypedListGetsAWarning(t *testing.T) {
+	warnings := mustReadText(t, "groups:\n  store: {program: ., args: '{store:{name}:1} {stor:{name}:1}'}").warnings()
+	require.Len(t, warnings, 1)
+	assert.ErrorContains(t, warnings[0], "{stor:{name}:1} is passed on literally")
+}

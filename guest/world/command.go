@@ -4,6 +4,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,9 @@ var (
 	builtinPlaceholders  = []string{"name", "address", "index", "members", "peers"}
 	operatorPlaceholders = []string{"via"}
 )
+
+// listPlaceholder matches one such as {members:{name}:7000}.
+var listPlaceholder = regexp.MustCompile(`\{[\pL_][\w-]*:[^ {}]*(?:\{\w+\}[^ {}]*)+\}`)
 
 // launch is what the command line and the files of one start depend on.
 type launch struct {
@@ -149,8 +153,9 @@ func (w *World) warnings() (list []error) {
 	}
 	scope, seen := w.scopeOf(launch{id: 1}), map[string]bool{}
 	scan := func(path string, texts []string) {
-		for _, name := range placeholder.FindAllString(strings.Join(texts, " "), -1) {
-			if scope.Expand(name) == name && !seen[path+name] {
+		text := strings.Join(texts, " ")
+		for _, name := range append(placeholder.FindAllString(text, -1), listPlaceholder.FindAllString(text, -1)...) {
+			if strings.HasPrefix(scope.Expand(name), name[:strings.IndexAny(name, ":}")+1]) && !seen[path+name] {
 				seen[path+name] = true
 				list = append(list, w.errorAt(path, "%s is passed on literally; the placeholders here are %s", name, known))
 			}

@@ -30,6 +30,8 @@ func (r *run) suggestCommands(in Input, events []Event) (list []report.Command) 
 	focus := r.endAt
 	if e := findBest(Doomed, DiskError, Loss, Goroutines); e != nil {
 		focus = e.At
+	} else if e := findBest(Log); e != nil && e.priority == essential {
+		focus = e.At
 	}
 	add("the log", "logs", fmt.Sprintf("--from %s --to %s", max(focus.Add(-margin), 0), focus.Add(margin)))
 	if e := findBest(DiskError, Loss, File); e != nil && e.File.Path != "" && !strings.ContainsFunc(e.File.Path, isUnprintable) {

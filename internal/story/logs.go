@@ -203,6 +203,7 @@ func (r *run) proposeViolation() []Event {
 	switch {
 	case r.header.IsLiveness():
 		e.Text = "the violation: there is still no progress"
+		return append([]Event{e}, r.proposeFirstRepeat(line)...)
 	case line != nil:
 		e.Nodes, e.Stack, e.Text = []string{line.Node}, line.stack, "the violation is logged"
 		if line.Level == logline.Fatal && strings.Contains(line.Text, "panic") {
@@ -215,6 +216,20 @@ func (r *run) proposeViolation() []Event {
 		e.Text = "the violation, found at the end of the run"
 	}
 	return []Event{e}
+}
+
+// proposeFirstRepeat places the first time that a program logged the line which a lack of progress quotes, such as its reason to exit.
+func (r *run) proposeFirstRepeat(last *entry) []Event {
+	if last == nil {
+		return nil
+	}
+	first := r.log[slices.IndexFunc(r.log, func(e entry) bool {
+		return e.Kind == runlog.Output && e.Node == last.Node && logline.TrimTime(e.Text) == logline.TrimTime(last.Text)
+	})]
+	if first.stack == nil { // only the quoted line is sure to have one
+		first.stack = last.stack
+	}
+	return []Event{newLogEvent(&first, essential)}
 }
 
 // proposeConflictingLine places the other line, if the violation quotes lines of two nodes.
