@@ -29,7 +29,7 @@ func (w *World) Check() error {
 		return err
 	}
 	w = w.resolve()
-	if err := cmp.Or(w.checkGroups(), w.checkSettings()); err != nil {
+	if err := cmp.Or(w.checkGroups(), w.checkServices(), w.checkSettings()); err != nil {
 		return err
 	}
 	if err := w.checkOperators(); err != nil { // it needs valid groups

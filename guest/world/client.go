@@ -144,10 +144,11 @@ func (c Clients) scaleLoad(s *nemesis.Space) {
 	}
 }
 
-// clientState is the Run.State of a world with a client program, or with a workload that prints its history.
+// clientState is the Run.State of a world with services, a client program, or a workload that prints its history.
 type clientState struct {
-	machine *clientMachine // nil without a client program
-	printed printedHistory
+	machine  *clientMachine // nil without a client program
+	printed  printedHistory
+	services []runningService
 }
 
 func stateOf(r *harness.Run) *clientState {

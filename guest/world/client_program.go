@@ -62,7 +62,8 @@ func (w *World) clientGroup() Group {
 	g := Group{
 		Name: clientName, Program: w.Clients.Program, Nodes: Nodes{{Name: clientName}}, IndependentNodes: true, Tolerates: "0", path: "clients.",
 		configure: func(r *harness.Run, o *guest.Options) {
-			w.resolve().connectClientProgram(r, sim.NodeID(r.Plan.Nodes), o)
+			resolved := w.resolve()
+			resolved.connectClientProgram(r, sim.NodeID(len(resolved.Nodes)), o)
 		},
 	}
 	if w.Module != "" {
@@ -135,11 +136,15 @@ func (w *World) connectClientProgram(r *harness.Run, id sim.NodeID, o *guest.Opt
 	scope := w.scopeOf(launch{id: w.findGroup(w.Clients.Group).founders[0], settings: r.Plan.Settings})
 	o.Args = append([]string{programName(w.Clients.Program)}, names(w.Clients.Args, scope.Expand)...)
 	o.Env = slices.DeleteFunc(slices.Clone(o.Env), func(v string) bool { return !strings.HasSuffix(v, "="+guest.AssertFile) })
-	for _, name := range slices.Sorted(maps.Keys(w.Clients.Env)) {
-		o.Env = append(o.Env, name+"="+scope.Expand(w.Clients.Env[name]))
+	env := w.withServiceEnv(w.Clients.Env)
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		o.Env = append(o.Env, name+"="+scope.Expand(env[name]))
 	}
 	countContact := r.Situation(clientConnects)
-	o.Contact = func(sim.NodeID) { countContact() }
+	o.Contact = func(peer sim.NodeID) {
+		countContact()
+		countServiceContact(r, peer)
+	}
 	o.Console, o.PrintStdout, o.Again = func() guest.Console { return &requestInput{} }, true, 0
 	handleAssertion := o.Assert
 	o.Assert = func(env sim.Env, line string) {
@@ -160,7 +165,7 @@ func (w *World) addClientMachine(r *harness.Run, program *openedProgram) {
 	o.Line = func(env sim.Env, line string) {
 		lastLine = line
 		panics.add(line)
-		w.handleOutputLine(env, line)
+		w.handleOutputLine(r, env, line)
 	}
 	r.AddBystander(program.Nodes(o))
 	running := r.Checks.Always("the client program keeps running")

@@ -88,7 +88,7 @@ func (w *World) expandCommand(l launch) (args, env []string) {
 	for _, word := range words {
 		args = append(args, scope.Expand(word))
 	}
-	variables := merged(n.group.Env, v.Env, n.Env)
+	variables := w.withServiceEnv(merged(n.group.Env, v.Env, n.Env))
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		env = append(env, name+"="+scope.Expand(variables[name]))
 	}
@@ -118,6 +118,9 @@ func (w *World) scopeOf(l launch) placeholders.Scope {
 			return w.Settings[name].defaultValue(), true
 		},
 		List: func(name string) (items []placeholders.Scope, ok bool) {
+			if items = w.listServiceNodes(name); items != nil {
+				return items, true
+			}
 			ids, ok := w.listNodes(l, name)
 			for _, id := range ids {
 				items = append(items, w.scopeOf(launch{id: id, settings: l.settings}))

@@ -55,6 +55,7 @@ func worldForm() *form {
 		optional("faults", "The faults to inject.", faultsForm()),
 		optional("recovery", "How long the cluster may take to serve clients after the last fault. Default: 1m.", durationForm("2m")),
 		optional("groups", "Groups of nodes with programs of their own, in place of nodes.", groupsForm()),
+		optional("services", "Simulated infrastructure that the programs use, by host name.", servicesForm()),
 		optional("settings", "Values drawn per seed, each from a list or a range. {NAME} is the value.", settingsForm()),
 		optional("operators", "Actions that plans perform on nodes, such as joins and snapshots.", operatorsForm()),
 	}, lifecycleFields())}

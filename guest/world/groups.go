@@ -123,6 +123,9 @@ func (w *World) resolve() *World {
 	if w.Clients.Program != "" && len(w.Clients.Faults) > 0 {
 		r.addGroup(w.clientGroup())
 	}
+	for _, s := range w.Services {
+		r.openService(s)
+	}
 	return &r
 }
 
@@ -233,7 +236,7 @@ func (g *Group) tolerated() int {
 // and its text has few placeholders, as in releases that knew no other worlds.
 func (w *World) isPlain() bool {
 	g := w.groups[0]
-	return len(w.groups) == 1 && g.Name == "" && g.Tolerates == "" && !g.hasMixedPrograms() && !w.changesPerRun()
+	return len(w.groups)+len(w.services) == 1 && g.Name == "" && g.Tolerates == "" && !g.hasMixedPrograms() && !w.changesPerRun()
 }
 
 // changesPerRun reports whether the plan decides what nodes run, or when.
@@ -249,6 +252,13 @@ func (w *World) aliases() map[string][]sim.NodeID {
 	for _, g := range w.groups {
 		if g.Name != "" && hosts[g.Name] == sim.Nobody {
 			aliases[g.Name] = g.ids()
+		}
+	}
+	for _, s := range w.services {
+		for _, name := range append([]string{s.spec.Name}, s.Aliases...) {
+			if lower := strings.ToLower(name); hosts[name] == sim.Nobody && aliases[lower] == nil {
+				aliases[lower] = s.ids
+			}
 		}
 	}
 	return aliases
@@ -267,6 +277,11 @@ func (w *World) nodeNames() func(p nemesis.Plan) map[sim.NodeID]string {
 		for i, n := range w.Nodes {
 			byID[sim.NodeID(i+1)] = n.Name
 		}
+		for _, s := range w.services {
+			for i, id := range s.ids {
+				byID[id] = s.Nodes[i]
+			}
+		}
 		if len(w.Operators) > 0 {
 			w.nameOperators(p, byID)
 		}
@@ -279,6 +294,7 @@ func (w *World) describe() string {
 	parts := names(w.groups, func(g *Group) string {
 		return fmt.Sprintf("%d nodes of %s", len(g.founders), cmp.Or(g.Program, g.Name, "several versions"))
 	})
+	parts = append(parts, names(w.Services, func(s Service) string { return s.Name })...)
 	return strings.Join(parts, ", ")
 }
 
@@ -292,20 +308,33 @@ func (w *World) faultSpace() nemesis.Space {
 	if w.isPlain() {
 		return s
 	}
+	w.addServiceFaults(&s)
 	common := names(s.Faults, func(k nemesis.FaultKind) string { return k.Kind })
 	all := slices.Clone(common)
+	var changes []GroupFaults
 	for _, g := range w.groups {
-		for _, kind := range slices.Concat(g.Faults.With, g.Faults.Only) {
+		changes = append(changes, g.Faults)
+	}
+	for _, spec := range w.Services {
+		changes = append(changes, spec.Faults)
+	}
+	for _, f := range changes {
+		for _, kind := range slices.Concat(f.With, f.Only) {
 			if !slices.Contains(all, kind) {
 				all, s.Faults = append(all, kind), append(s.Faults, nemesis.Often(kind, 2))
 			}
 		}
 	}
 	for _, g := range w.groups {
-		exempt := slices.DeleteFunc(slices.Clone(all), func(kind string) bool { return g.Faults.allows(kind, common) })
+		exempt := slices.DeleteFunc(slices.Clone(all), func(kind string) bool {
+			return g.Faults.allows(kind, common) && findFaultOwner(kind) == ""
+		})
 		s.Groups = append(s.Groups, nemesis.Group{
 			Name: cmp.Or(g.Name, "of all nodes"), Nodes: g.founders, Spares: g.spares, Tolerates: g.tolerated(), Exempt: exempt,
 		})
+	}
+	for _, opened := range w.services {
+		s.Groups = append(s.Groups, opened.faultGroup(all, common))
 	}
 	for _, kind := range plannedKinds {
 		s.Faults = append(s.Faults, nemesis.FaultKind{Kind: kind}) // tolerated, with a count of 0
@@ -338,8 +367,8 @@ func (w *World) plans(kind string, g *Group) bool {
 
 // checkPlan is the scenario's Fits.
 func (w *World) checkPlan(p nemesis.Plan) error {
-	if p.Nodes != len(w.Nodes) {
-		return fmt.Errorf("nodes: %d, but the spec has %d", p.Nodes, len(w.Nodes))
+	if p.Nodes != w.countNodes() {
+		return fmt.Errorf("nodes: %d, but the spec has %d", p.Nodes, w.countNodes())
 	}
 	return cmp.Or(w.checkPlannedSettings(p), w.checkPlannedUpgrades(p), w.checkPlannedActions(p))
 }

@@ -122,7 +122,7 @@ func (w *World) checkAddedFaultKind(path, kind string) error {
 	if slices.Contains(plannedKinds, kind) {
 		return w.errorAt(path, "%s cannot be added here: plans have it if the spec has versions or operators", kind)
 	}
-	return w.checkFaultKind(path, kind)
+	return cmp.Or(w.checkFaultKind(path, kind), w.checkFaultOwner(path, kind))
 }
 
 // checkStartOrder follows a group's dependencies. waiting are the groups that led to it.

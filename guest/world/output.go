@@ -22,7 +22,12 @@ func (p Printed) FactName() string { return cmp.Or(p.Fact, "Printed") }
 func (p Printed) String() string { return p.Line }
 
 // handleOutputLine states what a program has printed, if that means something: once for each fact that its rules name.
-func (w *World) handleOutputLine(env sim.Env, line string) {
+func (w *World) handleOutputLine(r *harness.Run, env sim.Env, line string) {
+	for _, s := range servicesOf(r) {
+		if s.Output != nil {
+			s.Output(env, line)
+		}
+	}
 	for _, fact := range w.factsOf(env.ID(), line) {
 		env.Emit(Printed{fact, line})
 	}

@@ -280,7 +280,9 @@ func TestFormHasExactlyTheFieldsOfTheTypes(t *testing.T) {
 
 func TestPublishedSchemaAgreesWithTheReader(t *testing.T) {
 	const file = "../../docs/reference/seedbed.schema.json"
-	want, err := json.MarshalIndent(worldForm().JSONSchema("seedbed.yaml"), "", "  ")
+	current := worldForm().JSONSchema("seedbed.yaml")
+	delete(current.Properties["services"].Properties, "sink") // registered by a test
+	want, err := json.MarshalIndent(current, "", "  ")
 	require.NoError(t, err)
 	if *rewrite {
 		require.NoError(t, os.WriteFile(file, append(want, '\n'), 0o644))

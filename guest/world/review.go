@@ -58,6 +58,9 @@ func (w *World) watchContacts(r *harness.Run) func(a, b sim.NodeID) {
 		}
 	}
 	return func(a, b sim.NodeID) {
+		if countServiceContact(r, b) && int(a) <= len(counts) && counts[a-1] != nil { // nodes may communicate through a service
+			counts[a-1]()
+		}
 		if a != b && int(max(a, b)) <= len(counts) {
 			count(a, b)
 			count(b, a)
@@ -73,7 +76,7 @@ func (w *World) reviewSweep(t *harness.Tally, nodes []guest.Options) []harness.R
 		never = nil
 	}
 	return slices.Concat(w.reviewContacts(t, never, nodes), remarkOnCounts(t, loopbackMessage, "ports are bound to loopback", loopbackAdvice),
-		w.reviewRules(t, never), w.reviewActions(t, never), w.reviewClients(t, never),
+		w.reviewRules(t, never), w.reviewActions(t, never), w.reviewClients(t, never), w.reviewServices(t, never),
 		remarkOnCounts(t, recoveredMessage, "recovered panics", "net/http recovered from panics in handlers; "+
 			"to make them findings, add the rule {match: 'panic serving', never: no handler panics} to output"),
 		remarkOnCounts(t, allowedMessage, "allowed panics", "programs panicked as the spec allows"))

@@ -79,6 +79,8 @@ func (w *World) newRoster(r *harness.Run, versions [][]*executable) *roster {
 			ro.upgrade(f, on)
 		case Operate:
 			ro.operate(f, on, id)
+		case instanceQuery:
+			resolveInstance(r, f, id)
 		}
 	}
 	return ro
@@ -95,6 +97,9 @@ func (ro *roster) members(g *Group) []sim.NodeID {
 // for all groups.
 func (ro *roster) core(g *Group) []sim.NodeID {
 	return slices.DeleteFunc(ro.run.Core(), func(id sim.NodeID) bool {
+		if int(id) > len(ro.nodes) { // a service's
+			return true
+		}
 		n := ro.node(id)
 		return n.membership != member || g != nil && n.group != g
 	})

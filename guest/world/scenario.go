@@ -80,6 +80,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if w.Workload.History != "" {
 		s.Judge = w.checkHistory
 	}
+	w.extendWithServices(s)
 	if w.Filesystem == posixRules {
 		ext4 := *s
 		ext4.Build = func(r *harness.Run) { w.buildRun(r, c.onExt4()) }
@@ -158,7 +159,7 @@ const (
 // commonFaultSpace has the faults that a program on real machines must survive: also those of disks that lose what was not synced.
 func (w *World) commonFaultSpace() nemesis.Space {
 	s := nemesis.DefaultSpace(w.Name)
-	s.Nodes = nemesis.Range[int]{Min: len(w.Nodes), Max: len(w.Nodes)}
+	s.Nodes = nemesis.Range[int]{Min: w.countNodes(), Max: w.countNodes()}
 	lasts := cmp.Or(w.Faults.Time, defaultFaultTime)
 	s.Duration = nemesis.Range[time.Duration]{Min: lasts + w.Faults.Calm, Max: lasts + w.Faults.Calm}
 	s.Calm = w.Faults.Calm
@@ -224,10 +225,14 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	if c.awaitsSetup && w.honoursSetup() {
 		w.awaitSetup(r, running, loopback)
 	}
+	var waits openWaits
 	await := func(name string, wait harness.Progress) {
-		r.Liveness(name, w.withDeadline(r.Plan, loopback.annotate(wait)))
+		r.Liveness(name, w.withDeadline(r.Plan, loopback.annotate(waits.track(wait))))
 	}
 	await("all programs run", running)
+	w.startServices(r, func(name string, wait harness.Progress) {
+		r.Liveness(name, w.withDeadline(r.Plan, withCause(running, waits.postpone(wait))))
+	})
 	switch {
 	case bench != nil:
 		await("clients are served", withCause(running, bench.Build()))
@@ -261,7 +266,7 @@ func (w *World) addNodes(ro *roster, c cluster, bench *maelstrom.Cluster, contac
 			if bench != nil {
 				bench.Hear(i, line)
 			}
-			w.handleOutputLine(env, line)
+			w.handleOutputLine(r, env, line)
 		}
 		if bench != nil {
 			o.Console = bench.Console(i)

@@ -145,6 +145,9 @@ func (w *World) checkPlannedUpgrades(p nemesis.Plan) error {
 		if !ok {
 			continue
 		}
+		if w.groupOf(f.Node) == nil {
+			return fmt.Errorf("faults[%d].fault.node: %d belongs to a service, which has no versions", i, f.Node)
+		}
 		n, to := w.Nodes[f.Node-1], f.Version-1
 		switch count := len(w.versionsOf(n)); {
 		case f.Version > count:

@@ -41,8 +41,9 @@ func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Wri
 
 func (w *World) workloadOptions(program *guest.Program) guest.Options {
 	o := guest.Options{Name: "workload", Hosts: w.hosts(), Aliases: w.resolve().aliases(), Memory: int64(w.Memory), Again: -1, Args: w.workloadArgs()}
-	for _, name := range slices.Sorted(maps.Keys(w.Workload.Env)) {
-		o.Env = append(o.Env, name+"="+w.Workload.Env[name])
+	env := w.withServiceEnv(w.Workload.Env)
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		o.Env = append(o.Env, name+"="+env[name])
 	}
 	emitAssertions(program, &o)
 	return o
@@ -57,14 +58,17 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 	said, ended := "nothing", false
 	var panics panicLog
 	countContact := r.Situation(workloadConnects)
-	o.Contact = func(sim.NodeID) { countContact() }
+	o.Contact = func(peer sim.NodeID) {
+		countContact()
+		countServiceContact(r, peer)
+	}
 	o.Line = func(env sim.Env, line string) {
 		if w.Workload.History != "" {
 			stateOf(r).printed.addLine(env, line)
 		}
 		said = line
 		panics.add(line)
-		w.handleOutputLine(env, line)
+		w.handleOutputLine(r, env, line)
 	}
 	id := r.AddBystander(program.Nodes(o))
 	content := r.Checks.Always("the workload gets right answers")

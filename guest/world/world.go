@@ -45,6 +45,8 @@ type World struct {
 
 	// Groups take the place of Nodes where there are several programs.
 	Groups Groups `yaml:"groups"`
+	// Services are simulated infrastructure that the programs use, such as Kafka.
+	Services Services `yaml:"services"`
 	// Tolerates is how many nodes may stay broken for ever.
 	Tolerates Tolerance `yaml:"tolerates"`
 	// Ready says when a node is ready: for groups that start after its own, and to complete its join.
@@ -80,6 +82,8 @@ type World struct {
 
 	lines  yamlform.Lines // of the fields; nil unless it was read from a file
 	groups []*Group       // nil unless it is resolved
+
+	services []*openedService // likewise
 }
 
 // PanicRule allows some panics. The zero rule allows all.
@@ -203,6 +207,11 @@ func (w *World) hosts() map[string]sim.NodeID {
 	hosts := make(map[string]sim.NodeID, len(w.Nodes))
 	for i, n := range w.Nodes {
 		hosts[n.Name] = sim.NodeID(i + 1)
+	}
+	for _, s := range w.services {
+		for i, name := range s.Nodes {
+			hosts[name] = s.ids[i]
+		}
 	}
 	return hosts
 }

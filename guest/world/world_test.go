@@ -236,7 +236,7 @@ func TestWhatBelongsToOneNode(t *testing.T) {
 			r.AddServers(func(id sim.NodeID) sim.Node {
 				return sim.Spawn(func(p *sim.Proc) {
 					for range 2 { // a node may repeat itself
-						w.handleOutputLine(p, said[id-1])
+						w.handleOutputLine(&harness.Run{}, p, said[id-1])
 					}
 				})
 			})

@@ -96,7 +96,8 @@ var rules = []rule{
 	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
-	{pkg: "guest/world", ours: "internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/service", ours: "guest/internal/inet guest/internal/tcp harness nemesis trace sim", linted: true},
+	{pkg: "guest/world", ours: "guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
 	{pkg: "guest/build", ours: "internal/provenance guest/wasm internal/cache"},                      // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 

@@ -20,6 +20,9 @@ type Form struct {
 	Items  *Form   // of a list
 	Fields []Field // of a mapping with fixed keys
 	Values *Form   // of a mapping with any keys
+	// TypeKey makes Fields a choice of types for a mapping with any keys. A value names its type under this key; the default is
+	// the value's own key.
+	TypeKey string
 }
 
 // Scalar describes a single value.
@@ -122,8 +125,12 @@ func (f *Form) validateMapping(n *yaml.Node, path string, lines Lines) error {
 			return &Error{key.Line, at, fmt.Sprintf("already set in line %d; keep one of the two", first)}
 		}
 		lines[at] = key.Line
-		form := f.formOf(key.Value)
+		name := f.chooseField(key, value)
+		form := f.formOf(name)
 		switch {
+		case form == nil && f.TypeKey != "":
+			return &Error{key.Line, at, fmt.Sprintf("there is no %s %q; use one of %s as the name, or as the field %[1]s",
+				f.TypeKey, shorten(name), strings.Join(f.fieldNames(), ", "))}
 		case form == nil && path == "" && strings.HasPrefix(key.Value, extensionPrefix):
 		case form == nil:
 			return &Error{key.Line, at, "unknown field; the fields here are " + strings.Join(f.fieldNames(), ", ")}
@@ -140,6 +147,17 @@ func (f *Form) validateMapping(n *yaml.Node, path string, lines Lines) error {
 		}
 	}
 	return nil
+}
+
+func (f *Form) chooseField(key, value *yaml.Node) string {
+	if f.TypeKey != "" && value.Kind == yaml.MappingNode {
+		for pair := range slices.Chunk(value.Content, 2) {
+			if pair[0].Value == f.TypeKey && !isEmpty(pair[1]) {
+				return pair[1].Value
+			}
+		}
+	}
+	return key.Value
 }
 
 func (f *Form) formOf(key string) *Form {

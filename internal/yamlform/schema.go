@@ -56,6 +56,9 @@ func (f *Form) schema(mayBeEmpty bool) *Schema {
 			s.Required = append(s.Required, field.Name)
 		}
 	}
+	if f.TypeKey != "" {
+		s.AdditionalProperties = &Schema{Type: []string{"object"}, Required: []string{f.TypeKey}}
+	}
 	if mayBeEmpty {
 		s.Type = append(s.Type, "null")
 	}

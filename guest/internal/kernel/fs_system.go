@@ -79,6 +79,9 @@ func (m *Machine) formatHosts() string {
 		}
 	}
 	for _, alias := range slices.Sorted(maps.Keys(m.config.Aliases)) {
+		if strings.HasPrefix(alias, wildcardPrefix) {
+			continue
+		}
 		for _, id := range m.config.Aliases[alias] {
 			fmt.Fprintf(&hosts, "%s %s\n", Address(id), alias)
 		}

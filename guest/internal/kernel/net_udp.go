@@ -1,8 +1,6 @@
 package kernel
 
 import (
-	"slices"
-
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/udp"
@@ -182,7 +180,7 @@ func (s *udpSocket) transmit(source inet.IP, to inet.Addr, data []byte) error {
 	case node != host.ID:
 	case to == nameServer && !s.net.udp.HasReceiver(to, from):
 		s.net.chargeLoopback()
-		if reply := denyName(data); reply != nil {
+		if reply := s.net.machine.answerQuery(data); reply != nil {
 			s.net.udp.Receive(node, &udp.Datagram{From: to, To: from, Data: reply})
 		}
 		return nil
@@ -205,25 +203,6 @@ func (s *udpSocket) findAudience(source, to inet.IP) (nodes []sim.NodeID) {
 		nodes = append(nodes, s.net.host.Peers...)
 	}
 	return nodes
-}
-
-// nameServer is the address in /etc/resolv.conf. Unless the program has bound it, the kernel answers there that no name exists.
-var nameServer = inet.Addr{IP: inet.IPv4(127<<24 | 53), Port: 53}
-
-// denyName returns the NXDOMAIN response to a DNS query, or nil if the query is malformed.
-func denyName(query []byte) []byte {
-	const header, typeAndClass = 12, 4
-	const response, recursionDesired, recursionAvailable, nxdomain = 0x80, 0x01, 0x80, 3
-	end := header
-	for end < len(query) && query[end] != 0 {
-		end += 1 + int(query[end])
-	}
-	if end += 1 + typeAndClass; end > len(query) || query[2]&response != 0 {
-		return nil
-	}
-	reply := slices.Clone(query[:end])
-	copy(reply[2:], []byte{response | query[2]&recursionDesired, recursionAvailable | nxdomain, 0, 1, 0, 0, 0, 0, 0, 0})
-	return reply
 }
 
 func (s *udpSocket) read(b []byte) (int, error) {

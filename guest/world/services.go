@@ -1,0 +1,213 @@
+package world
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/placeholders"
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// Service is simulated infrastructure that the programs use; see package service.
+type Service struct {
+	Name   string         `yaml:"-"`
+	Kind   string         `yaml:"kind"` // empty means Name
+	Faults GroupFaults    `yaml:"faults"`
+	Config service.Config `yaml:"-"` // nil means the kind's defaults
+}
+
+// Services are in the order in which their nodes are numbered.
+type Services []Service
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (l *Services) UnmarshalYAML(n *yaml.Node) error {
+	n, err := validateNode(n, servicesForm())
+	if err != nil {
+		return err
+	}
+	for pair := range slices.Chunk(n.Content, 2) { // a map would lose the order
+		s := Service{Name: pair[0].Value}
+		if err := pair[1].Decode(&s); err != nil {
+			return err
+		}
+		if kind, ok := s.findKind(); ok {
+			s.Config = kind.NewConfig()
+			if err := pair[1].Decode(s.Config); err != nil {
+				return err
+			}
+		}
+		*l = append(*l, s)
+	}
+	return nil
+}
+
+func (s Service) findKind() (service.Kind, bool) {
+	for _, k := range service.Kinds() {
+		if k.Name == cmp.Or(s.Kind, s.Name) {
+			return k, true
+		}
+	}
+	return service.Kind{}, false
+}
+
+// openedService is a service of a resolved world. Its nodes follow World.Nodes, and are not among them.
+type openedService struct {
+	service.Service
+	spec Service
+	kind service.Kind
+	ids  []sim.NodeID
+	err  error // of opening it; reported by Check
+}
+
+func (s *openedService) path() string { return "services." + s.spec.Name }
+
+func (w *World) openService(spec Service) {
+	s, first := &openedService{spec: spec}, w.countNodes()+1
+	w.services = append(w.services, s)
+	var known bool
+	if s.kind, known = spec.findKind(); !known {
+		s.err = fmt.Errorf("no kind of service %q is registered", cmp.Or(spec.Kind, spec.Name))
+		return
+	}
+	if spec.Config == nil {
+		spec.Config = s.kind.NewConfig()
+	}
+	opened, err := spec.Config.Open(spec.Name)
+	if s.err = err; err == nil {
+		s.Service = *opened
+	}
+	for i := range s.Nodes {
+		s.ids = append(s.ids, sim.NodeID(first+i))
+	}
+}
+
+// countNodes is the size of the plans' cluster.
+func (w *World) countNodes() int {
+	n := len(w.Nodes)
+	for _, s := range w.services {
+		n += len(s.ids)
+	}
+	return n
+}
+
+func (w *World) checkServices() error {
+	taken := names(w.Nodes, func(n Node) string { return n.Name })
+	taken = append(taken, names(w.groups, func(g *Group) string { return g.Name })...)
+	taken = append(append(taken, builtinPlaceholders...), clientName, "workload", "localhost")
+	for _, s := range w.services {
+		if err := w.checkService(s); err != nil {
+			return err
+		}
+		own := slices.Concat([]string{s.spec.Name}, s.Nodes)
+		for _, name := range own {
+			if slices.ContainsFunc(taken, func(other string) bool { return strings.EqualFold(name, other) }) {
+				return w.errorAt(s.path(), "the host name %s is taken; rename the node or group, or the service: shared: {kind: %s}",
+					name, s.kind.Name)
+			}
+		}
+		taken = append(taken, own...)
+	}
+	return nil
+}
+
+func (w *World) checkService(s *openedService) error {
+	switch field, inField := errors.AsType[*service.FieldError](s.err); {
+	case inField:
+		return w.errorAt(s.path()+"."+field.Path, "%s", field.Text)
+	case s.err != nil:
+		return w.errorAt(s.path(), "%v", s.err)
+	case !hostName.MatchString(s.spec.Name):
+		return w.errorAt(s.path(), "%q is not a host name, which has letters, digits and hyphens; for example: %s", s.spec.Name, s.kind.Name)
+	case w.Maelstrom.Workload != "":
+		return w.errorAt(s.path(), "a Maelstrom workload brings its own services; remove either services or maelstrom")
+	case w.countNodes() > mostNodes:
+		return w.errorAt(s.path(), "there are %d nodes in all, and may be %d at most", w.countNodes(), mostNodes)
+	}
+	if err := w.checkGroupFaults(&Group{Faults: s.spec.Faults, path: s.path() + "."}); err != nil {
+		return err
+	}
+	for _, kind := range slices.Concat(s.spec.Faults.With, s.spec.Faults.Only) {
+		if !s.canSuffer(kind) {
+			return w.errorAt(s.path()+".faults", "%s never strikes a service of the kind %s; remove it", kind, s.kind.Name)
+		}
+	}
+	return nil
+}
+
+// findFaultOwner returns the kind of service that has a kind of faults as its own, or the empty string.
+func findFaultOwner(kind string) string {
+	for _, k := range service.Kinds() {
+		if slices.ContainsFunc(k.Faults, func(f nemesis.FaultKind) bool { return f.Kind == kind }) {
+			return k.Name
+		}
+	}
+	return ""
+}
+
+// checkFaultOwner refuses a service's own fault where it would strike nothing.
+func (w *World) checkFaultOwner(path, kind string) error {
+	switch owner := findFaultOwner(kind); {
+	case owner == "":
+	case !slices.ContainsFunc(w.services, func(s *openedService) bool { return s.kind.Name == owner }):
+		return w.errorAt(path, "%s needs a service of the kind %s; for example: services: {%[2]s: {}}", kind, owner)
+	case !strings.HasPrefix(path, "faults.") && !strings.HasPrefix(path, "services."):
+		return w.errorAt(path, "%s strikes a service, not a program; list it in the top-level faults, or in those of the service", kind)
+	}
+	return nil
+}
+
+func (s *openedService) canSuffer(kind string) bool {
+	if owner := findFaultOwner(kind); owner != "" {
+		return owner == s.kind.Name
+	}
+	return kind != "stop" && kind != "kill" && (s.Suffers == nil || s.Suffers(kind))
+}
+
+// addServiceFaults adds the services' default faults, with their facts and roles.
+func (w *World) addServiceFaults(space *nemesis.Space) {
+	for _, s := range w.services {
+		for _, k := range s.kind.Faults {
+			if k.Count.Max > 0 && !slices.Contains(w.Faults.Without, k.Kind) {
+				space.Faults = append(space.Faults, k)
+			}
+		}
+		space.Facts, space.Roles = append(space.Facts, s.Facts...), append(space.Roles, s.Roles...)
+	}
+}
+
+// faultGroup is the service in a space with all these kinds, of which common are the world's.
+func (s *openedService) faultGroup(all, common []string) nemesis.Group {
+	strikes := func(kind string) bool { return s.canSuffer(kind) && s.spec.Faults.allows(kind, common) }
+	return nemesis.Group{Name: s.spec.Name, Nodes: s.ids, Tolerates: s.Tolerates, Exempt: slices.DeleteFunc(slices.Clone(all), strikes)}
+}
+
+// withServiceEnv returns a program's variables, with those of the services as defaults.
+func (w *World) withServiceEnv(env map[string]string) map[string]string {
+	for _, s := range w.services {
+		env = merged(s.Env, env)
+	}
+	return env
+}
+
+// listServiceNodes returns the items of the placeholder {name:template}, or nil if there is no such service.
+func (w *World) listServiceNodes(name string) (items []placeholders.Scope) {
+	for _, s := range w.services {
+		for i := 0; s.spec.Name == name && i < len(s.ids); i++ {
+			values := map[string]string{"name": s.Nodes[i], "address": guest.Address(s.ids[i]), "index": strconv.Itoa(i + 1)}
+			items = append(items, placeholders.Scope{
+				Value: func(name string) (string, bool) { return values[name], values[name] != "" },
+				List:  func(string) ([]placeholders.Scope, bool) { return nil, false },
+			})
+		}
+	}
+	return items
+}
