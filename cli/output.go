@@ -56,7 +56,7 @@ func (o outputFlags) prepare(s *sweep, inputs ...string) error {
 func (o outputFlags) report(s *sweep, missing []string, wholes ...results.Sweep) (err error) {
 	if o.asJSON.value {
 		j := s.json()
-		j.Missing = missing
+		j.Missing, j.CodeCoverage = missing, s.coverage
 		err = s.printJSON(j)
 	} else {
 		s.print()

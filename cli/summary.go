@@ -29,6 +29,7 @@ func (s *sweep) print() {
 		s.printContents()
 	}
 	s.printRemarks()
+	s.printCodeCoverage()
 	s.printNext()
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -28,7 +29,7 @@ const defaultSeeds = 3000
 
 func (a *app) sweepCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "sweep [SCENARIO…] [--seeds A-B,C | --for TIME] [--seed-from COMMIT] [--part K/N] [--first[=REGEXP]] [--nodes N] [--against REV] [--workers N] [--findings DIR] [--tally FILE] [--junit FILE] [-v] [--json]",
+		Use:   "sweep [SCENARIO…] [--seeds A-B,C | --for TIME] [--seed-from COMMIT] [--part K/N] [--first[=REGEXP]] [--nodes N] [--against REV] [--workers N] [--findings DIR] [--tally FILE] [--junit FILE] [--coverprofile FILE [--coverpkg PATTERNS]] [-v] [--json]",
 		Short: "Run scenarios with many seeds and summarize the results.",
 		Long: a.fill(fmt.Sprintf(`Run the named scenarios, or all of them, with many seeds on all cores, and summarize the results. A name selects a
 scenario or a family: "raft" selects raft/kv, raft/log and so on. Suffixes change the size or the fault mix:
@@ -53,6 +54,9 @@ Coverage counts the declared events that occurred: types of facts, operations an
 coverage points. Sweeps of 200 seeds or more list unreached coverage points, and warn about run statistics whose median
 is below the scenario's floor.
 
+--coverprofile measures code coverage: after the sweep, its seeds are repeated on instrumented builds, which doubles its
+time. The summary names the largest unreached functions. For models, run the command in their module's directory.
+
 A sweep of more than %[2]d scenarios from several families prints one row per family and only counts those warnings; -v
 prints the tables for every scenario. Ctrl-C stops a sweep and summarizes the results so far.`, defaultSeeds, maxDetailedScenarios)),
 		Example: a.examples(
@@ -72,6 +76,7 @@ prints the tables for every scenario. Ctrl-C stops a sweep and summarizes the re
 	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
 	share := newOption(c, "part", "K/N", "run the K-th of N parts of the seeds", parsePart)
 	output := newOutputFlags(c)
+	coverage := newCodeCoverage(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := exclude(c, "seeds", "for", "both limit the sweep"); err != nil {
 			return err
@@ -121,10 +126,14 @@ prints the tables for every scenario. Ctrl-C stops a sweep and summarizes the re
 		if err := output.prepare(&s); err != nil {
 			return err
 		}
+		defer coverage.close()
+		if err := coverage.prepare(&s, output.tally, output.junit); err != nil {
+			return err
+		}
 		if err := s.run(); err != nil {
 			return err
 		}
-		return output.report(&s, nil, whole)
+		return cmp.Or(coverage.measure(&s), output.report(&s, nil, whole))
 	}
 	return c
 }
@@ -152,6 +161,7 @@ type sweep struct {
 	folder      *folder
 	parts       []*part // what was swept
 	interrupted bool
+	coverage    *coverageReport // nil without --coverprofile
 }
 
 // part is what came of one scenario.

@@ -21,6 +21,8 @@ type sweepJSON struct {
 	Scenarios   []partJSON       `json:"scenarios"`
 	Findings    []findingJSON    `json:"findings"`          // runs that failed alike
 	Missing     []string         `json:"missing,omitempty"` // the parts that merge --partial did without
+
+	CodeCoverage *coverageReport `json:"code_coverage,omitempty"`
 }
 
 type totalsJSON struct {

@@ -79,6 +79,9 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 }
 
 func (g *process) releaseInstance() {
+	if g.program.recordCoverage != nil && g.memory != nil {
+		g.program.recordCoverage(g.memory)
+	}
 	if g.instance != nil {
 		g.program.pool.put(g.instance)
 	}

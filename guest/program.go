@@ -25,6 +25,8 @@ type Program struct {
 	image     *image
 	snapshots snapshots
 	pool      pool
+
+	recordCoverage func(memory []byte) // nil unless it has coverage counters
 }
 
 // Open reads a program that package guest/build has made. Compiling it to machine code can take half a minute; cache is a folder

@@ -21,17 +21,22 @@ type symbols struct {
 
 func (i *image) loadSymbols() (*unwind.Table, error) {
 	i.symbols.once.Do(func() {
-		size := 0
-		for _, part := range i.data {
-			size = max(size, int(part.at)+len(part.data))
-		}
-		data := make([]byte, size+pageSize) // the linker omits zeros at the end
-		for _, part := range i.data {
-			copy(data[part.at:], part.data)
-		}
-		i.symbols.table, i.symbols.err = unwind.NewTable(data)
+		i.symbols.table, i.symbols.err = unwind.NewTable(i.layOutData())
 	})
 	return i.symbols.table, i.symbols.err
+}
+
+// layOutData returns the memory that a program starts with.
+func (i *image) layOutData() []byte {
+	size := 0
+	for _, part := range i.data {
+		size = max(size, int(part.at)+len(part.data))
+	}
+	data := make([]byte, size+pageSize) // the linker omits zeros at the end
+	for _, part := range i.data {
+		copy(data[part.at:], part.data)
+	}
+	return data
 }
 
 // SetHooks implements unwind.Target.

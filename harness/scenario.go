@@ -9,6 +9,7 @@ package harness
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/codecover"
 	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/provenance"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -34,6 +36,8 @@ type Scenario struct {
 	Digest string
 	// Programs are the real programs that were compiled for it, for bug reports.
 	Programs []provenance.Program
+	// Instrument compiles them again with coverage counters, and returns a Build that runs those copies. It is nil for a model.
+	Instrument func(context.Context, *codecover.Counters) (func(*Run), error)
 
 	// Anomaly is empty for a model that is meant to be right. A demonstration names the property that must be found
 	// violated, as checkers.Property prints it; any other violation is a finding.

@@ -20,6 +20,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/codecover"
 	"github.com/seedbed-sim/seedbed/internal/provenance"
 )
 
@@ -32,6 +33,8 @@ type Options struct {
 	Ldflags string    // flags for the linker, of which only -X has an effect
 	Tests   bool      // build the program that runs the package's tests, as "go test -c" does
 	Stderr  io.Writer // gets what the go command reports while it works, such as downloads; nil: nobody
+
+	Counters *codecover.Counters // instrument the program for code coverage; may be nil
 }
 
 // A Program is one that Build has made.
@@ -62,6 +65,9 @@ func Build(ctx context.Context, o Options) (*Program, error) {
 func (p *preparation) build(ctx context.Context, file string) (_ *Program, err error) {
 	if file == "" {
 		key := fmt.Appendf(nil, "%q", []string{p.goroot, p.manifest(), p.main.ImportPath, p.main.Dir, p.tags, fmt.Sprint(p.ldflags, p.goflags.passed)})
+		if p.counters != nil {
+			key = append(key, " covered"...)
+		}
 		compile := func(file string) error { return p.compile(ctx, file) }
 		file, err = p.cache.updateProgram(filepath.Base(p.main.ImportPath)+".wasm", key, compile)
 	} else if file, err = filepath.Abs(file); err == nil {
@@ -164,6 +170,7 @@ type preparation struct {
 	releaseTags, toolTags []string
 	ldflags               []string
 	tests                 bool
+	counters              *codecover.Counters
 
 	packages   []*listed
 	ports      map[string]*port // by directory, for packages outside the standard library
@@ -183,6 +190,7 @@ func prepareBuild(ctx context.Context, options Options) (_ *preparation, err err
 	}
 	defer t.cache.releaseOnError(&err)
 	p := &preparation{toolchain: t, start: start, tags: t.goflags.chooseTags(options.Tags), tests: options.Tests, ports: map[string]*port{}}
+	p.counters = options.Counters
 	if p.ldflags, err = t.goflags.linkerFlags(options.Ldflags); err != nil {
 		return nil, err
 	}

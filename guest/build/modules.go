@@ -33,7 +33,7 @@ func (p *preparation) overlayPackages(ctx context.Context, o *overlay) error {
 	redirected := map[string]string{} // directories, by module
 	for _, l := range p.packages {
 		port := p.ports[l.Dir]
-		if port == nil || !port.differs() && !hasAdditions(l) || !p.isDownloaded(l.Dir) || redirected[l.modulePath()] != "" {
+		if port == nil || !port.differs() && !hasAdditions(l) && !p.isCovered(l) || !p.isDownloaded(l.Dir) || redirected[l.modulePath()] != "" {
 			continue
 		}
 		root := path.Join(".seedbed", l.Module.Path)
@@ -60,6 +60,9 @@ func (p *preparation) overlayPackages(ctx context.Context, o *overlay) error {
 		}
 		if !done[l.Dir] {
 			done[l.Dir] = true
+			if err := p.addCounters(ctx, o, l, to); err != nil {
+				return err
+			}
 			if err := o.applyPort(l, port, to); err != nil {
 				return err
 			}
@@ -128,7 +131,7 @@ func (o *overlay) addToPackage(l *listed, port *port, to, name string) error {
 		if !slices.Contains(port.files, file) {
 			return nil
 		}
-		source, err := os.ReadFile(filepath.Join(l.Dir, file))
+		source, err := o.readFile(filepath.Join(to, file), filepath.Join(l.Dir, file))
 		if err != nil {
 			return err
 		}

@@ -29,6 +29,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if err := w.Check(); err != nil {
 		return nil, err
 	}
+	instrument := w.instrument // bound to the spec as it was written
 	w = w.withMaelstromNames().resolve()
 	name, err := w.nameScenario(ctx)
 	if err != nil {
@@ -86,6 +87,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		ext4.Build = func(r *harness.Run) { w.buildRun(r, c.onExt4()) }
 		s.Annotate = compareWithExt4(&ext4)
 	}
+	s.Instrument = instrument
 	runlog.AnnotateFailures(s)
 	annotateHangs(s)
 	return s, nil
@@ -118,7 +120,7 @@ const tail = 10 * time.Second
 
 // openProgram compiles a program, unless it is compiled, and reads it. If it compiles it, it knows what the program asserts.
 func (w *World) openProgram(ctx context.Context, field, program string, inputs digest, progress io.Writer) (*openedProgram, error) {
-	o := build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Ldflags: w.Ldflags, Stderr: progress}
+	o := build.Options{Dir: w.Folder, Package: program, Tags: w.Tags.String(), Ldflags: w.Ldflags, Stderr: progress, Counters: w.counters}
 	return w.buildProgram(ctx, field, o, inputs)
 }
 
@@ -141,6 +143,9 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 		return nil, err
 	}
 	opened, err := guest.Open(file, Cache())
+	if err == nil && o.Counters != nil {
+		opened.Cover(o.Counters)
+	}
 	return &openedProgram{opened, known}, err
 }
 

@@ -202,6 +202,7 @@ func (w *World) openVersion(ctx context.Context, g *Group, v Version, inputs dig
 	case v.Revision != "":
 		tree, err = checkout.Revision(ctx, o.Dir, v.Revision)
 	case v.Module == "":
+		o.Counters = w.counters // go tool cover would not find the source of other versions
 		return w.buildProgram(ctx, v.path, o, inputs)
 	case checkout.Requires(ctx, o.Dir, v.modulePath()):
 		o.Package = cmp.Or(o.Package, v.modulePath())

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/codecover"
 	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/yamlform"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -83,7 +84,8 @@ type World struct {
 	lines  yamlform.Lines // of the fields; nil unless it was read from a file
 	groups []*Group       // nil unless it is resolved
 
-	services []*openedService // likewise
+	services []*openedService    // likewise
+	counters *codecover.Counters // nil unless code coverage is measured
 }
 
 // PanicRule allows some panics. The zero rule allows all.

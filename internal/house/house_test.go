@@ -33,6 +33,7 @@ var rules = []rule{
 	{pkg: "internal/protobuf"}, // what protobuf messages say
 	{pkg: "internal/collect", linted: true},
 	{pkg: "internal/provenance"},
+	{pkg: "internal/codecover"},
 	{pkg: "internal/packet", linted: true},
 	{pkg: "clock", linted: true},
 	{pkg: "sim", ours: "clock internal/layout internal/protobuf", linted: true},
@@ -58,9 +59,9 @@ var rules = []rule{
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "internal/wire harness checkers nemesis trace sim clock internal/schedule internal/chance"},
-	{pkg: "harness", ours: "internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
-	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                       // and no protocol
-	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},           // any replicated log, and no protocol
+	{pkg: "harness", ours: "internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
+	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                          // and no protocol
+	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                              // any replicated log, and no protocol
 	{pkg: "internal/logline"},
 	{pkg: "internal/runlog", ours: "harness checkers nemesis trace sim clock internal/fileop internal/logline"},
 	{pkg: "internal/diskimage", ours: "harness nemesis disksim sim internal/fileop internal/volume"},
@@ -91,14 +92,14 @@ var rules = []rule{
 	{pkg: "guest/internal/linux", linted: true},
 	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"}, // never WebAssembly
 	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                  // which only its tests import
-	{pkg: "guest", ours: "internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest", ours: "internal/codecover internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
 	{pkg: "guest/service", ours: "guest/internal/inet guest/internal/tcp harness nemesis trace sim", linted: true},
-	{pkg: "guest/world", ours: "guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build", ours: "internal/provenance guest/wasm internal/cache"},                      // runs the go command, and knows no world
+	{pkg: "guest/world", ours: "internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/build", ours: "internal/codecover internal/provenance guest/wasm internal/cache"},   // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
@@ -110,7 +111,7 @@ var rules = []rule{
 	{pkg: "simtest", ours: "internal/story internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
 	{pkg: "simtest/clustertest", ours: "simtest guest/world"},
-	{pkg: "cli", ours: "internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
+	{pkg: "cli", ours: "internal/codecover internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},
