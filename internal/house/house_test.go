@@ -53,6 +53,7 @@ var rules = []rule{
 	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf internal/packet internal/fileop", others: "github.com/klauspost/compress"},
 	{pkg: "internal/wire", ours: "internal/packet trace sim clock", others: "golang.org/x/net"},
 	{pkg: "internal/wire/wiretest", ours: "guest/tcp guest/udp netsim trace sim clock", others: suites},
+	{pkg: "internal/kafka", ours: "models/raft models/journal models/replicated trace sim clock internal/collect", linted: true},
 	{pkg: "export", ours: "trace checkers sim clock internal/collect internal/packet internal/wire"}, // never a scenario
 	{pkg: "internal/chance", ours: "clock"},
 	{pkg: "report", ours: "internal/chance trace nemesis sim clock internal/collect internal/wire internal/fileop"},

@@ -57,6 +57,9 @@ func (r *Records) Sync() error {
 	return r.err
 }
 
+// Err returns the first error since the records were opened, for a writer that does not sync.
+func (r *Records) Err() error { return r.err }
+
 // Rewrite has the records that write adds take the place of all before them. Until the next Sync is over, a crash may leave the old ones, too.
 func (r *Records) Rewrite(write func()) {
 	first := r.wal.Next()

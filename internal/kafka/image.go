@@ -1,0 +1,182 @@
+package kafka
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// image is the cluster's metadata: a deterministic state machine over the commands of the metadata log.
+type image struct {
+	config     *Config
+	brokers    []registration // parallel to config.Brokers
+	topics     []*topic
+	partitions []*partition   // numbered in order of creation
+	emit       func(sim.Fact) // nil except on the active controller
+}
+
+type registration struct {
+	epoch  int64
+	fenced bool
+}
+
+type topic struct {
+	Topic
+	creator    int64
+	partitions []*partition
+}
+
+type partition struct {
+	PartitionState
+	name    TopicPartition
+	number  int
+	topic   *Topic
+	target  []sim.NodeID          // of a reassignment in progress
+	reports map[sim.NodeID]logEnd // of an unclean recovery in this leader epoch
+}
+
+// PartitionState is the controller's record of a partition. Its slices are replaced, never modified.
+type PartitionState struct {
+	Leader      sim.NodeID
+	LeaderEpoch int32 // rises with each change of the leader, and each removal of a replica
+	Epoch       int32 // rises with every change
+	Replicas    []sim.NodeID
+	ISR         []sim.NodeID
+	// ELR holds the replicas whose departure left the ISR below MinISR. They stay complete, because the high-water mark
+	// does not advance meanwhile (KIP-966). One that restarts uncleanly moves to LastKnownELR.
+	ELR, LastKnownELR []sim.NodeID
+}
+
+func (s *PartitionState) needsRecovery() bool { return len(s.ISR) == 0 && len(s.ELR) == 0 }
+
+// newImage returns the bootstrap metadata, in which the first boot of every broker is already registered.
+func newImage(c *Config) *image {
+	im := &image{config: c, brokers: slices.Repeat([]registration{{epoch: 1}}, len(c.Brokers))}
+	for _, t := range c.Topics {
+		if err := im.validateTopic(t); err != None {
+			panic(fmt.Sprintf("kafka: cannot create topic %q on %d brokers: %v", t.Name, len(c.Brokers), err))
+		}
+		im.createTopic(t, 0)
+	}
+	im.createTopic(Topic{Name: OffsetsTopic, Partitions: c.CoordinatorPartitions}, 0)
+	im.createTopic(Topic{Name: TransactionsTopic, Partitions: c.CoordinatorPartitions}, 0)
+	return im
+}
+
+func (im *image) apply(m *Command) {
+	switch m.kind {
+	case registerBroker:
+		im.registerBroker(m)
+	case fenceBroker, unfenceBroker:
+		if im.broker(m.broker).epoch == m.brokerEpoch {
+			im.setFenced(m.broker, m.kind == fenceBroker)
+		}
+	case createTopic:
+		if im.findTopic(m.topic.Name) == nil {
+			im.createTopic(*m.topic, m.creator)
+		}
+	case alterPartition:
+		im.alterPartition(im.partitions[m.partition], m)
+	case electLeader:
+		im.moveLeader(im.partitions[m.partition], m)
+	case reassignPartition:
+		im.startReassignment(im.partitions[m.partition], m)
+	case reportLog:
+		im.recordReport(im.partitions[m.partition], m)
+	}
+}
+
+func (im *image) broker(id sim.NodeID) *registration {
+	return &im.brokers[slices.Index(im.config.Brokers, id)]
+}
+
+func (im *image) findTopic(name string) *topic {
+	for _, t := range im.topics {
+		if t.Name == name {
+			return t
+		}
+	}
+	return nil
+}
+
+func (im *image) findPartition(name TopicPartition) *partition {
+	if t := im.findTopic(name.Topic); t != nil && name.Index >= 0 && int(name.Index) < len(t.partitions) {
+		return t.partitions[name.Index]
+	}
+	return nil
+}
+
+func (im *image) validateTopic(t Topic) Code {
+	if im.findTopic(t.Name) != nil {
+		return TopicAlreadyExists
+	}
+	return t.Validate(len(im.brokers))
+}
+
+// createTopic places replicas round robin.
+func (im *image) createTopic(config Topic, creator int64) {
+	t := &topic{Topic: config.withDefaults(len(im.brokers)), creator: creator}
+	im.topics = append(im.topics, t)
+	for index := range int32(t.Partitions) {
+		p := &partition{name: TopicPartition{t.Name, index}, number: len(im.partitions), topic: &t.Topic}
+		p.Replicas = make([]sim.NodeID, t.Replicas)
+		for i := range p.Replicas {
+			p.Replicas[i] = im.config.Brokers[(p.number+i)%len(im.brokers)]
+		}
+		p.ISR, p.Leader = p.Replicas, p.Replicas[0]
+		t.partitions, im.partitions = append(t.partitions, p), append(im.partitions, p)
+		for _, id := range p.Replicas {
+			if im.broker(id).fenced {
+				im.removeFromISR(p, id)
+			}
+		}
+	}
+}
+
+// registerBroker ends the broker's previous epoch, with its leaderships and ISR memberships, and begins the next.
+func (im *image) registerBroker(m *Command) {
+	if m.brokerEpoch <= im.broker(m.broker).epoch {
+		return
+	}
+	im.setFenced(m.broker, true)
+	for _, p := range im.partitions {
+		delete(p.reports, m.broker)
+		if !m.clean && slices.Contains(p.ELR, m.broker) {
+			p.ELR, p.LastKnownELR = without(p.ELR, m.broker), union(p.LastKnownELR, m.broker)
+			im.publish(p)
+		}
+	}
+	im.broker(m.broker).epoch = m.brokerEpoch
+	if im.emit != nil {
+		im.emit(BrokerRegistered{m.broker, m.brokerEpoch})
+	}
+	im.setFenced(m.broker, false)
+}
+
+func (im *image) setFenced(id sim.NodeID, fenced bool) {
+	im.broker(id).fenced = fenced
+	for _, p := range im.partitions {
+		if fenced {
+			im.removeFromISR(p, id)
+		} else if im.fillVacancy(p) {
+			im.publish(p)
+		}
+	}
+}
+
+// publish completes a change of a partition.
+func (im *image) publish(p *partition) {
+	p.Epoch++
+	if im.emit != nil {
+		im.emit(PartitionChanged{p.name, p.PartitionState})
+	}
+}
+
+func without(list []sim.NodeID, ids ...sim.NodeID) []sim.NodeID {
+	return slices.DeleteFunc(slices.Clone(list), func(id sim.NodeID) bool { return slices.Contains(ids, id) })
+}
+
+func union(list []sim.NodeID, ids ...sim.NodeID) []sim.NodeID {
+	return slices.Concat(list, without(ids, list...))
+}
