@@ -114,6 +114,7 @@ shots:
 # The example specs: those in which seeds rarely or never find a bug, and those in which many do.
 SOUND := $(patsubst %,realworld/%.yaml,raftkv/seedbed raftkv/members gateway/seedbed grpcstore/eventual nats/seedbed limits/seedbed \
 	memberlist/seedbed memberlist/broadcasts workflows/seedbed engines/bbolt engines/etcdwal engines/goleveldb engines/pebble engines/rosedb-fresh)
+SOUND += $(patsubst %,realworld/kafka/%.yaml,ledger outbox invoices payments sarama sarama-transactions kafka-go)
 ETCD  := realworld/etcd/seedbed.yaml realworld/etcd/upgrade.yaml # sound too, but each run takes seconds
 FOUND := $(patsubst %,realworld/%.yaml,engines/badger engines/raftwal engines/rosedb engines/tidwall)
 

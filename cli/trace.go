@@ -24,7 +24,7 @@ func (a *app) traceCommand() *cobra.Command {
 state. Printing a range of steps reads only that part of the file.
 
 For real programs, --messages prints requests, responses and connection events instead, one per line, in the order in
-which they were sent. HTTP/1, HTTP/2, gRPC and RESP are decoded, and other protocols are shown by size. With --node it
+which they were sent. HTTP/1, HTTP/2, gRPC, RESP and Kafka are decoded, and other protocols are shown by size. With --node it
 prints what that node sent or was sent, and with --json one object per message, without a header.`,
 		Example: a.examples(
 			"run {scenario} --seed 7 --trace 7.trace", "record a trace",

@@ -68,10 +68,12 @@ type Service struct {
 
 	// Tolerates is how many nodes may stay broken after the fault phase.
 	Tolerates int
+	// FaultTime and Recovery, unless zero, replace the defaults of a spec's faults.time and recovery, for clients with long timeouts.
+	FaultTime, Recovery time.Duration
 	// Suffers reports whether a kind of the spec's faults, such as "crash", strikes the nodes. Nil means all do. It is not asked about
 	// the service's own kinds, or about those that signal a program.
 	Suffers func(kind string) bool
-	// Facts are what drawn faults may wait for, and Roles what they may strike; see nemesis.Space.
+	// Facts are what drawn faults may wait for, and Roles what they may strike; see nemesis.Space. A long sweep fails if one never occurs.
 	Facts, Roles []string
 
 	// Words explain the nodes' facts and messages in stories and pages.

@@ -110,3 +110,20 @@ func TestServiceErrorsHavePositions(t *testing.T) {
 		assert.ErrorContains(t, err, want)
 	}
 }
+
+func TestKafkaSettingsAreValidated(t *testing.T) {
+	for text, want := range map[string]string{
+		"topics: {a: {replicas: 4}}":              "topics.a.replicas: 4 replicas need as many brokers",
+		"topics: {a b: 1}":                        "topics.a b: a topic's name has",
+		"topics: {a: {feed: {value: 'x{id}'}}}":   "topics.a.feed.value: {id} is not a placeholder",
+		"pipelines: [{from: a}]":                  "pipelines[0].to: missing",
+		"pipelines: [{from: a, to: a}]":           "pipelines[0].to: each record would be its own effect",
+		"pipelines: [{from: a, to: {log: done}}]": "pipelines[0].to: done needs a group",
+		"pipelines: [{from: a, to: {log: '('}}]":  `pipelines[0].to.log: "(" is not a regular expression`,
+	} {
+		_, err := readText(t, head+"services:\n  kafka:\n    "+text)
+		assert.ErrorContains(t, err, "line 5: services.kafka."+want)
+	}
+	_, err := readText(t, head+"faults: {with: [kafka_retention]}")
+	assert.ErrorContains(t, err, "kafka_retention needs a service of the kind kafka")
+}

@@ -99,6 +99,8 @@ var rules = []rule{
 	{pkg: "internal/placeholders"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
 	{pkg: "guest/service", ours: "guest/internal/inet guest/internal/tcp harness nemesis trace sim", linted: true},
+	{pkg: "internal/services/kafka", ours: "guest guest/service internal/kafka internal/wire internal/collect harness checkers nemesis sim clock",
+		others: "github.com/twmb/franz-go github.com/klauspost/compress github.com/pierrec/lz4/v4"},
 	{pkg: "guest/world", ours: "internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
 	{pkg: "guest/build", ours: "internal/codecover internal/provenance guest/wasm internal/cache"},   // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests

@@ -45,6 +45,8 @@ func decode(up, down *stream, port uint16) *decoder {
 		d.decodeHTTP2(nil)
 	case bytes.HasPrefix(up.data, []byte("*")):
 		d.decodeRESP()
+	case bytes.HasPrefix(up.data, []byte{0}): // the high byte of a size
+		d.decodeKafka()
 	default:
 		d.decodeHTTP1()
 	}

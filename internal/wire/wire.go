@@ -1,5 +1,5 @@
-// Package wire reassembles the packets of a recorded run into connections and application messages: HTTP/1, HTTP/2, gRPC and RESP,
-// and sizes for all other protocols. It reads traces, and has no part in a run.
+// Package wire reassembles the packets of a recorded run into connections and application messages: HTTP/1, HTTP/2, gRPC, RESP
+// and Kafka, and sizes for all other protocols. It reads traces, and has no part in a run.
 //
 // It sees what the simulated network carried. That leaves out a node's traffic to itself, data that never left a send buffer, and
 // packets that were still in flight when the run ended.
@@ -39,6 +39,7 @@ const (
 	HTTP2 Protocol = "http2"
 	GRPC  Protocol = "grpc"
 	RESP  Protocol = "resp"
+	Kafka Protocol = "kafka"
 )
 
 // State is how far a connection had come at the end of the run.

@@ -1,0 +1,165 @@
+package kafka
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/harness"
+	model "github.com/seedbed-sim/seedbed/internal/kafka"
+)
+
+// properties are nil where a pipeline does not guarantee them.
+type properties struct{ durable, once, isolated, ordered *checkers.Property }
+
+func (p *pipeline) registerProperties() {
+	run := p.cluster.run
+	if p.To != nil && p.Group != "" {
+		p.durable = run.Checks.Always(p.nameProperty("no offset is committed before its effect is durable"))
+	}
+	if p.Guarantee == exactlyOnce {
+		p.once = run.Checks.Always(p.nameProperty("no record takes effect twice"))
+		p.isolated = run.Checks.Always(p.nameProperty("no aborted record takes effect"))
+	}
+	if p.Ordered {
+		p.ordered = run.Checks.Always(p.nameProperty("records of a key take effect in order"))
+	}
+	if p.To != nil {
+		hasEffect := func(record *occurrence) bool { return len(record.effects) > 0 }
+		run.Await(p.nameProperty("every record takes effect"), p.awaitRecords(hasEffect, p.describeMissingEffect))
+	}
+	if p.Group != "" {
+		run.Await(p.nameProperty("the consumer lag ends"), p.awaitRecords(p.isCommitted, p.describeLag))
+	}
+}
+
+func (p *pipeline) nameProperty(name string) string {
+	if len(p.cluster.Pipelines) > 1 {
+		return fmt.Sprintf("%s (pipelines[%d])", name, p.index)
+	}
+	return name
+}
+
+// isExcused reports whether a record cannot be expected to take effect: retention has deleted it, or its node stays broken.
+func (p *pipeline) isExcused(record *occurrence) bool {
+	c := p.cluster
+	if record.batch != nil && record.position < c.ledger.Start(record.partition) {
+		return true
+	}
+	if record.batch == nil && int(record.node) <= c.run.Plan.Nodes && !slices.Contains(c.run.Core(), record.node) {
+		return true
+	}
+	return p.To != nil && c.wasDeleted(record.id, p.To.Topic)
+}
+
+func (p *pipeline) checkDurable(record *occurrence) {
+	if p.durable != nil {
+		p.durable.Check(len(record.effects) > 0 || p.isExcused(record), func() string {
+			return fmt.Sprintf("the group %s has committed offset %d, but %s%s",
+				p.Group, p.committed[record.partition], p.describeMissingEffect(record), p.formatTrail(record.item))
+		})
+	}
+}
+
+// checkOnce allows one effect for each copy of a record, and one for a record whose line a crash has swallowed.
+func (p *pipeline) checkOnce(it *item) {
+	if p.once != nil {
+		p.once.Check(len(it.effects) <= max(len(it.records), 1), func() string {
+			return fmt.Sprintf("%s has %d effects in %v%s", quote(it.id), len(it.effects), p.To, p.formatTrail(it))
+		})
+	}
+}
+
+func (p *pipeline) describeMissingEffect(record *occurrence) string {
+	text := fmt.Sprintf("%v has no effect in %v", record, p.To)
+	for _, id := range p.cluster.run.Servers() {
+		if slices.ContainsFunc(p.listings[id], func(o *occurrence) bool { return o.item == record.item }) {
+			return fmt.Sprintf("%s: %s has printed it, but no line that matches '%s'", text, p.cluster.run.Name(id), p.To.Recovered)
+		}
+	}
+	hasEffect := func(it *item) bool { return len(it.effects) > 0 }
+	anyMatch := slices.ContainsFunc(p.records, func(o *occurrence) bool { return hasEffect(o.item) })
+	if i := slices.IndexFunc(p.order, hasEffect); i >= 0 && !anyMatch {
+		text += fmt.Sprintf("; no effect has the ID of a record (the first has %s), so check the patterns", quote(p.order[i].id))
+	}
+	return text
+}
+
+func (p *pipeline) describeLag(record *occurrence) string {
+	if offset, ok := p.committed[record.partition]; ok {
+		return fmt.Sprintf("the group %s has committed only offset %d, before %v", p.Group, offset, record)
+	}
+	return fmt.Sprintf("the group %s has committed no offset for %v", p.Group, record)
+}
+
+// settleTime is for how long after the start of a wait new records still count: a producer may never stop.
+const settleTime = feedTail + time.Second
+
+func (p *pipeline) awaitRecords(isDone func(*occurrence) bool, describe func(*occurrence) string) harness.Progress {
+	var horizon clock.Time
+	var waiting []*occurrence
+	return harness.Progress{
+		Await: func() (progress uint64, done bool) {
+			now := p.cluster.run.World.Now()
+			horizon, waiting = cmp.Or(horizon, now.Add(settleTime)), waiting[:0]
+			for _, record := range p.records {
+				switch {
+				case record.at > horizon:
+				case isDone(record) || p.isExcused(record):
+					progress++
+				default:
+					waiting = append(waiting, record)
+				}
+			}
+			return progress, now >= horizon && len(waiting) == 0
+		},
+		Waiting: func() string {
+			if len(waiting) == 0 {
+				return fmt.Sprintf("pipeline checks need a recovery of at least %v", settleTime)
+			}
+			return fmt.Sprintf("%s (records affected: %d of %d)%s", describe(waiting[0]), len(waiting), len(p.records), p.formatTrail(waiting[0].item))
+		},
+	}
+}
+
+// judge checks what is only certain at the end: transactions commit out of the order of offsets, and an aborted record may be retried.
+func (p *pipeline) judge() {
+	for _, it := range p.order {
+		if p.isolated != nil && len(it.effects) > 0 {
+			p.isolated.Check(len(it.records) > 0 || len(it.aborted) == 0, func() string {
+				return fmt.Sprintf("%v was aborted, but has an effect in %v; consume with read_committed%s", it.aborted[0], p.To, p.formatTrail(it))
+			})
+		}
+	}
+	if p.ordered != nil {
+		p.checkOrder()
+	}
+}
+
+// checkOrder compares first effects only, since a redelivery repeats earlier ones. Effects in different partitions have no order.
+func (p *pipeline) checkOrder() {
+	type sequence struct {
+		from lane
+		key  string
+		to   model.TopicPartition
+	}
+	byPosition := func(a, b *occurrence) int { return cmp.Compare(a.position, b.position) }
+	latest := map[sequence]*occurrence{} // effects
+	for _, record := range slices.SortedStableFunc(slices.Values(p.records), byPosition) {
+		if len(record.effects) == 0 || record.key == "" || record != slices.MinFunc(record.records, byPosition) || p.isExcused(record) {
+			continue
+		}
+		effect := slices.MinFunc(record.effects, byPosition)
+		in := sequence{record.lane, record.key, effect.partition}
+		if earlier := latest[in]; earlier != nil {
+			p.ordered.Check(earlier.position < effect.position, func() string {
+				return fmt.Sprintf("%v took effect before %v, an earlier record of the key %s%s",
+					record, earlier.records[0], quote(record.key), p.formatTrail(earlier.item, record.item))
+			})
+		}
+		latest[in] = effect
+	}
+}

@@ -1,0 +1,116 @@
+package kafka
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+var (
+	topicToTopic = pipelineConfig{From: endpoint{Topic: "a"}, To: &endpoint{Topic: "b"}, Group: "g", Guarantee: exactlyOnce, Ordered: true}
+	atLeastOnce  = pipelineConfig{From: endpoint{Topic: "a"}, To: &endpoint{Topic: "b"}, Ordered: true}
+	topicToStore = pipelineConfig{
+		From: endpoint{Topic: "a"}, Group: "g", Guarantee: exactlyOnce, Ordered: true,
+		To: &endpoint{Log: regexp.MustCompile(`stored (\w+)`), Recovered: regexp.MustCompile("recovered")},
+	}
+	logToTopic = pipelineConfig{
+		From: endpoint{Log: regexp.MustCompile(`sent (?P<key>\w) (\w+)`)}, To: &endpoint{Topic: "b", Match: regexp.MustCompile(`id=(\w+)`)},
+		Guarantee: exactlyOnce, Ordered: true,
+	}
+)
+
+// runPipeline acts as a program would. An action that is none of the verbs is a line to print.
+func runPipeline(t *testing.T, settings pipelineConfig, actions string) harness.Result {
+	return runCluster(t, smallConfig(settings), func(c *testCluster) {
+		p := c.connect(1)
+		for action := range strings.SplitSeq(actions, "; ") {
+			switch words := strings.Fields(action); words[0] {
+			case "a", "b":
+				p.call(produce(words[0], words[1:]...))
+			case "abort", "transact":
+				producer := producerOf(p.call(initProducer("t")))
+				p.call(addPartition(producer, words[1]))
+				p.call(produceAs("t", producer, 0, words[1], words[2:]...))
+				p.callAndSettle(endTxn(producer, words[0] == "transact"))
+			case "fetch":
+				p.call(fetch("a", 0, 0))
+			case "commit":
+				offset, _ := strconv.ParseInt(words[1], 10, 64)
+				p.call(commit("", -1, offset))
+			case "expire":
+				c.injectFault(ExpireRecords{}, 1)
+				c.advance(time.Second)
+			case "restart":
+				c.runOn(1, func(env sim.Env) { env.Emit(guest.Started{}) })
+			default:
+				c.runOn(1, func(env sim.Env) { c.emitLine(env, action) })
+			}
+			c.advance(time.Millisecond)
+		}
+	})
+}
+
+func TestPipelineChecks(t *testing.T) {
+	const (
+		early   = `always "no offset is committed before its effect is durable"`
+		twice   = `always "no record takes effect twice"`
+		dirty   = `always "no aborted record takes effect"`
+		swapped = `always "records of a key take effect in order"`
+		lost    = `eventually "every record takes effect"`
+		lagging = `eventually "the consumer lag ends"`
+	)
+	for _, c := range []struct {
+		pipelineConfig
+		actions, violated string
+	}{
+		{topicToTopic, "a x y; b x y; commit 2", ""},
+		{topicToTopic, "a x x; b x x; commit 2", ""},
+		{topicToTopic, "a x; abort b x; transact b x; commit 1", ""},
+		{topicToTopic, "abort a x; a y; b y; commit 3", ""},
+		{topicToTopic, "a x; expire; a y; b y; commit 2", ""},
+		{topicToTopic, "a x; expire; a y; commit 2", early},
+		{topicToTopic, "a x y; b x; commit 2; b y", early},
+		{topicToTopic, "a x; abort b x; commit 1", early},
+		{topicToTopic, "a x; b x; b x", twice},
+		{topicToTopic, "abort a x; b x", dirty},
+		{topicToTopic, "a x y; b y x; commit 2", swapped},
+		{topicToTopic, "a x y; b x y; commit 1", lagging},
+		{atLeastOnce, "a x y; b x y x", ""},
+		{atLeastOnce, "a x y; b y", lost},
+		{topicToStore, "a x y; stored x; restart; stored x; stored y; recovered; commit 2", ""},
+		{topicToStore, "a x; stored x; restart; recovered; stored x; commit 1", ""},
+		{topicToStore, "a x; stored x; commit 1; restart; stored x; restart; stored x; recovered", ""},
+		{topicToStore, "a x; stored x; commit 1; restart; recovered", early},
+		{topicToStore, "a x; restart; stored x; recovered; stored x", twice},
+		{topicToStore, "a x; stored x; restart; stored x; stored x; recovered", twice},
+		{topicToStore, "a x y; stored y; stored x; commit 2", swapped},
+		{logToTopic, "sent k x; sent l y; sent k x; b id=y other id=x id=z", ""},
+		{logToTopic, "sent k x; sent k y; b id=y id=x", swapped},
+		{logToTopic, "sent k x1; a via-x1; expire", ""},
+		{logToTopic, "sent k x1; a via-x12; expire", lost},
+		{logToTopic, "sent k x; b other", lost},
+	} {
+		r := runPipeline(t, c.pipelineConfig, c.actions)
+		assert.Equal(t, c.violated, r.Property, "%s: %s", c.actions, r.Detail)
+	}
+}
+
+func TestAViolationTellsTheWayOfItsRecord(t *testing.T) {
+	r := runPipeline(t, topicToTopic, "a x; fetch; abort b x; commit 1")
+	assert.Equal(t, `the group g has committed offset 1, but "x" (a-0@0) has no effect in b
+  n9 produces "x" to n1
+  "x" is committed at a-0@0
+  n1 sends "x" (a-0@0) to n9
+  n9 produces "x" to n1
+  n9 sends EndTxn (abort) to n1
+  "x" is aborted at b-0@0
+  the group g commits a-0@1`, regexp.MustCompile(`step \d+: `).ReplaceAllString(r.Detail, ""))
+}

@@ -1,0 +1,15 @@
+# Exactly-once consume-transform-produce with franz-go's transactions.
+program: ./shop
+args: invoices
+nodes: 2
+services:
+  kafka:
+    topics:
+      orders: {partitions: 2, feed: {rate: 5, value: "order-{n}"}}
+      invoices: 2
+    pipelines:
+      - from: orders
+        to: {topic: invoices, match: 'invoice for (\S+)'}
+        group: invoices
+        guarantee: exactly-once
+        ordered: true
