@@ -63,8 +63,14 @@ func registerHostModule(ctx context.Context, r wazero.Runtime, module string, li
 		if d.name == exitCall || d.name == breatheCall {
 			results = nil
 		}
+		// Hooks borrow an import that only snapshots use, because a new one would renumber all functions.
+		servesHooks := d.name == attachCall
 		b.NewFunctionBuilder().WithGoFunction(api.GoFunc(func(ctx context.Context, stack []uint64) {
 			g := ctx.(*calling).process
+			if servesHooks && g.preemptor != nil {
+				stack[0] = g.preemptor.handleHook(int(uint32(stack[0])))
+				return
+			}
 			g.accountForWork()
 			if result := d.do(call{g, stack}); len(stack) > 0 {
 				stack[0] = uint64(result)

@@ -20,6 +20,8 @@ type image struct {
 	names   []byte // section of names; see functionNames
 	symbols symbols
 
+	hookTable hookTable
+
 	timeZones string // the zip archive that package guest/build has appended; may be empty
 }
 
@@ -58,7 +60,10 @@ func newImage(file []byte) (i *image, err error) {
 		return nil, errors.New("it is not a WebAssembly module")
 	}
 	i = &image{code: slices.Clone(file[:header])}
-	breathe, memory := 0, 0
+	breathe, attach, memory := 0, 0, 0
+	if i.data, err = findSegments(wasm.Read(file[header:])); err != nil {
+		return nil, err
+	}
 	i.names = findNames(wasm.Read(file[header:]))
 	for r := wasm.Read(file[header:]); len(r.Rest()) > 0; {
 		id := r.Byte()
@@ -69,21 +74,16 @@ func newImage(file []byte) (i *image, err error) {
 				i.timeZones = string(section.Rest())
 				continue
 			}
-		case dataCountSection:
-			continue
-		case dataSection:
-			if i.data, err = readSegments(wasm.Read(body)); err != nil {
-				return nil, err
-			}
+		case dataCountSection, dataSection:
 			continue
 		case importSection:
 			imports := readImports(wasm.Read(body))
-			if !slices.Contains(imports, hostModule+"."+attachCall) {
+			if attach = slices.Index(imports, hostModule+"."+attachCall); attach < 0 {
 				return nil, errors.New("this version of seedbed has not built it")
 			}
 			i.imports, breathe = len(imports), slices.Index(imports, hostModule+"."+breatheCall)
 		case globalSection:
-			body = withCounter(wasm.Read(body))
+			body = withGateAndCounter(wasm.Read(body))
 			i.globals = wasm.Read(body).Number()
 		case memorySection:
 			memory = initialMemory(wasm.Read(body))
@@ -91,7 +91,9 @@ func newImage(file []byte) (i *image, err error) {
 			if caller := findUnresolvedCall(wasm.Read(body), i.imports); caller >= 0 {
 				return nil, &unresolvedError{i.functionNames()[caller]}
 			}
-			body = wasm.Improve(body, memory, breathe, i.globals-1)
+			if body, err = i.addHooks(wasm.Improve(body, memory, breathe, i.globals-1), attach); err != nil {
+				return nil, err
+			}
 		case exportSection:
 			resume := slices.Index(i.functionNames(), resumePoint)
 			if resume < 0 {
@@ -151,6 +153,16 @@ const (
 	resumePoint = "wasm_pc_f_loop"
 )
 
+// findSegments reads the data ahead of the code, whose hooks depend on the symbols in it.
+func findSegments(sections *wasm.Reader) ([]segment, error) {
+	for len(sections.Rest()) > 0 {
+		if id, body := sections.Byte(), sections.Bytes(sections.Number()); id == dataSection {
+			return readSegments(wasm.Read(body))
+		}
+	}
+	return nil, nil
+}
+
 func readSegments(r *wasm.Reader) ([]segment, error) {
 	const active, constant = 0, 0x41
 	list := make([]segment, r.Number())
@@ -186,12 +198,12 @@ func readImports(r *wasm.Reader) (names []string) {
 	return names
 }
 
-// withCounter adds the global that loops count down.
-func withCounter(r *wasm.Reader) []byte {
+// withGateAndCounter adds the global that enables hooks, and the one that loops count down.
+func withGateAndCounter(r *wasm.Reader) []byte {
 	const integer32, mutable, constant32, end = 0x7f, 1, 0x41, 0x0b
-	section := binary.AppendUvarint(nil, uint64(r.Number()+1))
+	section := binary.AppendUvarint(nil, uint64(r.Number()+2))
 	section = append(section, r.Rest()...)
-	return append(section, integer32, mutable, constant32, 1, end)
+	return append(section, integer32, mutable, constant32, 0, end, integer32, mutable, constant32, 1, end)
 }
 
 // initialMemory is how many bytes a program has from its start.

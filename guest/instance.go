@@ -17,6 +17,7 @@ type instance struct {
 	globals []api.MutableGlobal
 	counter api.MutableGlobal // the last of them, which loops count down
 	blank   snapshot          // the size and the globals that it was made with
+	sites   *siteCache        // nil until a process is preempted
 }
 
 // loadInstance gives a process an instance that is as a snapshot has it. With nil it is as new, and its memory is zero.

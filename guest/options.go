@@ -4,6 +4,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/interleave"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -28,6 +29,9 @@ type Options struct {
 	// Busy is for how many million turns of its loops the program may compute without a pause; 0 means 2000. An empty loop takes
 	// up to ten seconds for these.
 	Busy int
+	// Preemption is set by packages guest/world and guest/suite, for one node in one run. With nil, goroutines switch
+	// only when they block or their time slice ends.
+	Preemption *interleave.Node
 	// Delay is how long after the first boot the program starts.
 	Delay time.Duration
 	// Again is how long after its end a program is started again, as a supervisor does; 0 means a second. Less than 0 means not before

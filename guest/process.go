@@ -24,6 +24,7 @@ type process struct {
 	kernel   *kernel.Process // nil while a snapshot is made
 	hooks    *unwind.Hooks   // nil unless a replay is inspected
 	scheduler
+	preemptor *preemptor // nil without Options.Preemption
 
 	clockOffset time.Duration // from the kernel's monotonic clock to the runtime's
 	earlySeed   uint64        // of its randomness while a snapshot is made
@@ -63,6 +64,7 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	defer g.kernel.Close()
 	defer g.reportExit()
 	g.shared, g.clockOffset = s.attached, s.clock-g.kernel.Monotonic()
+	g.startPreemption()
 	running := g // nil once its instance may belong to another process
 	defer func() { running = nil }()
 	sim.OnReseed(m.Env, func() {

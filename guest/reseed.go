@@ -24,6 +24,9 @@ func (g *process) reseedRuntime() {
 		g.memory.write64(state+8*word, random.Uint64())
 	}
 	g.memory.write64(state+cheaprandOffset, random.Uint64()|1) // a xorshift generator stays at 0
+	if n := g.options.Preemption; n != nil {
+		n.Reseed(g.memory.read64(state)) // a draw of its own would make runs with and without a schedule differ
+	}
 }
 
 // findGenerators returns the address of the chacha8rand.State, or 0. Its offset in m differs between releases of Go, so it is

@@ -12,7 +12,7 @@ import (
 
 const stackGlobal = 0 // has the stack pointer
 
-// symbols are read when the first stack is wanted, so other runs pay nothing for them.
+// symbols are read once per program.
 type symbols struct {
 	once  sync.Once
 	table *unwind.Table

@@ -27,6 +27,13 @@ func (v view) read32(at uint32) uint32 {
 	return 0
 }
 
+func (v view) read64(at uint32) uint64 {
+	if b, ok := v.read(at, 8); ok {
+		return binary.LittleEndian.Uint64(b)
+	}
+	return 0
+}
+
 func (v view) write32(at, number uint32) {
 	if b, ok := v.read(at, 4); ok {
 		binary.LittleEndian.PutUint32(b, number)

@@ -280,6 +280,9 @@ func (f *Failure) Write(w io.Writer, again string) error {
 	if err != nil {
 		return err
 	}
+	if s := r.Plan.Preemption; s != nil {
+		fmt.Fprintf(w, "  preemption: %s\n", strings.ReplaceAll(Printable(s.String()), "\n", "\n  "))
+	}
 	if faults != "" {
 		fmt.Fprintf(w, "  faults so far: %s\n", faults)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/internal/preempt"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -27,6 +28,8 @@ type Run struct {
 	State    any // what Build keeps for Judge
 	// Operator, which Build may set, carries out the faults that only the scenario can: see nemesis.Stage.
 	Operator nemesis.Operator
+	// SwitchLog, unless nil, is where real programs record their goroutine switches for Shrink.
+	SwitchLog *preempt.Log
 
 	roles     nemesis.Roles
 	bystander sim.NodeID        // the latest
@@ -54,7 +57,8 @@ type Options struct {
 	// Watchdog, if not nil, ends the process, or does what it was made for, if the run hangs.
 	Watchdog *Watchdog
 
-	over func(r *Run) // if not nil, it is told of the run after its last step
+	switchLog *preempt.Log
+	over      func(r *Run) // if not nil, it is told of the run after its last step
 }
 
 // Result is what came of one run.
@@ -111,7 +115,7 @@ func (s *Scenario) RunSeed(seed uint64, o Options) Result { return s.Run(s.Plan(
 
 // Run runs a plan.
 func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
-	r := &Run{Scenario: s, Plan: p}
+	r := &Run{Scenario: s, Plan: p, SwitchLog: o.switchLog}
 	links := netsim.Config{Link: p.Link, Clients: func(id sim.NodeID) bool { return int(id) > p.Nodes }}
 	if p.ClientLink != (netsim.Link{}) {
 		links.ClientLink = &p.ClientLink

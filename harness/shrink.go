@@ -74,7 +74,7 @@ func (s *Scenario) Shrink(ctx context.Context, first *Result, o ShrinkOptions) (
 	t.bounded = s.Space.Beyond(first.Plan) == nil
 	var structure int
 	if s.Digest != "" {
-		t.shrinkProgram()
+		t.shrinkPreempted()
 		structure = t.structure
 	} else {
 		first.Plan.Shrink(failedAt(first), t.findFirstFailure)

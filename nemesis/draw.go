@@ -18,7 +18,7 @@ import (
 // cannot know. Seed 0 means "any" to rapid, so there it is to be given as RapidSeed(0).
 func (s Space) Draw(seed uint64) Plan {
 	p := s.Generator().Example(int(RapidSeed(seed)))
-	p.Seed = seed
+	p.Seed, p.Preemption = seed, s.Preemption.Draw(seed)
 	return p
 }
 

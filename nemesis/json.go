@@ -123,6 +123,7 @@ func (p *Plan) fields(c *Codec) {
 			})
 		})
 		c.maybe("settings", len(p.Settings) > 0, func() { p.settingFields(c) })
+		c.maybe("preemption", p.Preemption != nil, func() { p.preemptionFields(c) })
 		c.maybe("core", len(p.Core) > 0, func() {
 			if c.nodes(&p.Core, map[sim.NodeID]bool{}); len(p.Core) == 0 {
 				c.fail("must not be empty; omit it to include all nodes")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/internal/preempt"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -41,6 +42,8 @@ type Plan struct {
 	Buggify    sim.Oddities   // how often the model's own oddities happen; zero for never
 	// Settings are values that the scenario gives a meaning, such as a flag of a program. One that is left out has its default.
 	Settings map[string]string
+	// Preemption says when the goroutines of real programs are preempted; nil means only at the end of a time slice.
+	Preemption *preempt.Schedule
 	// Core is what is healed in the end, in order; empty means all nodes. It must be enough for progress: a quorum.
 	Core   []sim.NodeID
 	Faults []Event // by At
@@ -103,6 +106,9 @@ func (p Plan) String() string {
 	}
 	if len(p.Settings) > 0 {
 		fmt.Fprintf(&b, "settings  %s\n", p.settingsText())
+	}
+	if p.Preemption != nil {
+		fmt.Fprintf(&b, "preemption  %s\n", p.Preemption)
 	}
 	if len(p.Core) > 0 {
 		fmt.Fprintf(&b, "core  %s\n", names(p.Core))

@@ -306,7 +306,7 @@ func (p Plan) parts(drop int, without *Plan) (n int) {
 }
 
 // whole are the fields of a plan that have no parts, and must be there or say nothing about the run.
-var whole = []string{"format", "build", "scenario", "baseline", "seed", "nodes", "clients", "duration", "ops"}
+var whole = []string{"format", "build", "scenario", "baseline", "seed", "nodes", "clients", "duration", "preemption", "ops"}
 
 // tree is the JSON form of a valid plan.
 func (p Plan) tree() *value {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/internal/preempt"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -57,6 +58,9 @@ type Space struct {
 	Keys    []string // of the operations that have one
 	// Groups divide a cluster of a fixed size into parts with their own fault tolerance. Most spaces have none.
 	Groups []Group
+	// Preemption has the goroutine schedules of real programs. Draw takes them from the seed; Generator has none.
+	Preemption preempt.Space
+
 	// Extend, if not nil, adds to a plan what cannot be drawn one fault at a time: settings, or the steps of a rolling upgrade.
 	// It is called last, and may append faults in any order. All chance must come from d.
 	Extend func(p *Plan, d *Drawing)

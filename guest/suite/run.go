@@ -3,6 +3,7 @@ package suite
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seedbed-sim/seedbed/guest"
 )
@@ -18,6 +19,9 @@ type Run struct {
 	begins  func(test string)
 	current *Test // whom the next line belongs to
 	shown   *Test // whom the latest of Lines belongs to
+
+	isolate func()        // called before each top-level test; may be nil
+	cpu     time.Duration // virtual; measured only with preemption
 
 	suspects string // the goroutines that matter, if it hangs; see explainHang
 
@@ -84,6 +88,9 @@ func (r *Run) handleTestEvent(line string) {
 	case "RUN":
 		r.current = &Test{Name: name, parent: r.parentOf(name)}
 		r.Tests = append(r.Tests, r.current)
+		if r.isolate != nil && r.current.parent == nil {
+			r.isolate()
+		}
 		if r.begins != nil {
 			r.begins(name)
 		}

@@ -14,6 +14,8 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/internal/assertions"
+	"github.com/seedbed-sim/seedbed/internal/interleave"
+	"github.com/seedbed-sim/seedbed/internal/preempt"
 	"github.com/seedbed-sim/seedbed/internal/stacks"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -29,6 +31,10 @@ type Suite struct {
 	Env     []string          // NAME=value
 	// Timeout is how long all tests together may take, in virtual time. Those that take longer are ended with their stacks. 0: a year.
 	Timeout time.Duration
+	// ExactTimers keeps timers from firing late, and goroutines from being held in virtual time.
+	ExactTimers bool
+	// NoPreemption has goroutines switch only when they block or their time slice ends. It implies ExactTimers.
+	NoPreemption bool
 	// Begins, if set, is told the name of each test that begins, by many runs at once.
 	Begins func(test string)
 }
@@ -43,10 +49,10 @@ const (
 )
 
 // Run runs the tests with a seed.
-func (s *Suite) Run(seed uint64) *Run { return s.runWatched(seed, nil) }
+func (s *Suite) Run(seed uint64) *Run { return s.runSchedule(seed, s.drawSchedule(seed), nil, nil) }
 
-// runWatched is Run with a watcher of goroutines, which may be nil.
-func (s *Suite) runWatched(seed uint64, watcher *stacks.Watcher) *Run {
+// runSchedule is Run with a given schedule, a log of its switches and a watcher of goroutines. Each may be nil.
+func (s *Suite) runSchedule(seed uint64, schedule *preempt.Schedule, log *preempt.Log, watcher *stacks.Watcher) *Run {
 	link := netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: 10 * time.Microsecond, Max: 200 * time.Microsecond}}
 	config := sim.Config{
 		Seed: seed, Deep: true, Network: netsim.New(seed, netsim.Config{Link: link}),
@@ -63,6 +69,10 @@ func (s *Suite) runWatched(seed uint64, watcher *stacks.Watcher) *Run {
 		watcher.Attach(w)
 	}
 	r := &Run{Seed: seed, begins: s.Begins}
+	preemption := interleave.NewNode(interleave.Config{
+		Schedule: schedule, Seed: seed, Log: log, MayHold: func(time.Duration) bool { return true },
+	})
+	r.isolate = isolateTests(w, seed, preemption)
 	ended := false
 	w.Watch(func(s *sim.Step) {
 		if end, ok := s.Payload.(guest.Ended); ok {
@@ -76,7 +86,7 @@ func (s *Suite) runWatched(seed uint64, watcher *stacks.Watcher) *Run {
 	args := append([]string{s.Name, "-test.v=test2json", "-test.paniconexit0", "-test.timeout=" + timeout.String()}, s.Args...)
 	day := sim.NewStream(seed, "time of day").At(0) % uint64(24*time.Hour)
 	o := guest.Options{
-		Args: args, Env: append([]string{"PWD=" + s.Folder, "HOME=/tmp"}, s.Env...), Files: s.Files,
+		Args: args, Env: append([]string{"PWD=" + s.Folder, "HOME=/tmp"}, s.Env...), Files: s.Files, Preemption: preemption,
 		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.handleLine(line) },
 	}
 	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) { r.handleAssertion(test, hit) })
@@ -90,6 +100,10 @@ func (s *Suite) runWatched(seed uint64, watcher *stacks.Watcher) *Run {
 		r.End = guest.Ended{Code: 2, Why: v.Error()}
 	case !ended:
 		r.End = guest.Ended{Code: 2, Why: unfinished + timeout.String()}
+	}
+	r.isolate = nil // it would keep the world alive
+	if preemption != nil {
+		r.cpu = preemption.CPUTime()
 	}
 	r.blameEnd()
 	r.Hash = w.DeepHash()

@@ -106,7 +106,7 @@ func TestReports(t *testing.T) {
 	assert.Regexp(t, `^--- FAIL: TestSubtests \(0\.00s\)  seed=1
     bank_test\.go:\d+: above
     --- FAIL: TestSubtests/b/c \(0\.00s\)
-(.*\n)*        bank_test\.go:\d+: as it was told\n$`, r.Report())
+(.*\n)*        bank_test\.go:\d+: as it was told\n(    printed by .*\n)*$`, r.Report()) // parallel subtests print in any order
 
 	r = bank(t, "Panics", "PANIC=1").Run(1)
 	assert.Contains(t, r.Report(), "--- FAIL: TestPanics (0.00s)  seed=1\npanic: oops")

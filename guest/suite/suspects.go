@@ -29,7 +29,7 @@ func (s *Suite) explainHang(r *Run, explained map[string]bool) {
 	}
 	quiet, watcher := *s, &stacks.Watcher{}
 	quiet.Begins = nil
-	quiet.runWatched(r.Seed, watcher)
+	quiet.runSchedule(r.Seed, s.drawSchedule(r.Seed), nil, watcher)
 	programs := watcher.Programs()
 	for i := range programs {
 		p := &programs[i]

@@ -166,6 +166,8 @@ func faultsForm() form {
 		optional("time", "Length of the fault phase. Default: 20s.", durationForm("30s")),
 		optional("calm", "Time without faults in which the cluster forms.", durationForm("10s")),
 		optional("all_end", "Every fault ends. Otherwise a minority of the nodes may stay broken.", flagForm()),
+		optional("exact_timers", "No timer fires late, and no goroutine is held in virtual time.", flagForm()),
+		optional("no_preemption", "Goroutines switch only when they block or their time slice ends.", flagForm()),
 		optional("lying_sync", "Every fsync reports success and does nothing.", flagForm()),
 		optional("setup_timeout", "How long faults wait for SetupComplete of the Antithesis SDK. Default: 2m.", durationForm("5m")),
 		optional("ignore_setup", "Faults do not wait for SetupComplete.", flagForm()),

@@ -82,6 +82,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		s.Judge = w.checkHistory
 	}
 	w.extendWithServices(s)
+	w.addPreemption(s)
 	if w.Filesystem == posixRules {
 		ext4 := *s
 		ext4.Build = func(r *harness.Run) { w.buildRun(r, c.onExt4()) }
@@ -264,6 +265,7 @@ func (w *World) addNodes(ro *roster, c cluster, bench *maelstrom.Cluster, contac
 	for i, o := range c.nodes {
 		n := &ro.nodes[i]
 		o.Contact = func(peer sim.NodeID) { contact(n.id, peer) }
+		o.Preemption = w.preemptServer(r, n.id)
 		o.LoopbackOnly = func(port uint16) { loopback.add(n.id, port) }
 		o.Line = func(env sim.Env, line string) {
 			n.recordLine(r, line)

@@ -70,6 +70,7 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 		panics.add(line)
 		w.handleOutputLine(r, env, line)
 	}
+	o.Preemption = preemptWorkload(r)
 	id := r.AddBystander(program.Nodes(o))
 	content := r.Checks.Always("the workload gets right answers")
 	r.World.Watch(func(s *sim.Step) {

@@ -195,6 +195,10 @@ type Faults struct {
 	Calm    time.Duration `yaml:"calm"`    // before them, in which the cluster forms
 	// AllEnd has every fault end. Otherwise a minority of the nodes may stay crashed or cut off, which a cluster with a quorum survives.
 	AllEnd bool `yaml:"all_end"`
+	// ExactTimers keeps timers from firing late, and goroutines from being held in virtual time.
+	ExactTimers bool `yaml:"exact_timers"`
+	// NoPreemption has goroutines switch only when they block or their time slice ends. It implies ExactTimers.
+	NoPreemption bool `yaml:"no_preemption"`
 	// LyingSync has every fsync report success at once, though the disk has nothing yet: then what survives a crash is luck. No program can
 	// stand that; it shows whether a test would notice that one forgets to sync.
 	LyingSync bool `yaml:"lying_sync"`

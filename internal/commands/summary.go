@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/suite"
 	"github.com/seedbed-sim/seedbed/internal/junit"
+	"github.com/seedbed-sim/seedbed/internal/preempt"
 )
 
 // Outcomes of packages and tests, as --json prints them.
@@ -47,6 +48,8 @@ type testFailure struct {
 	Seed   uint64 `json:"seed,string"`
 	Report string `json:"report"`
 	Again  string `json:"again"`
+	// Switches are the goroutine switches that the failure needs. Report ends with them.
+	Switches []preempt.Switch `json:"switches,omitempty"`
 }
 
 func (f testFailure) String() string { return fmt.Sprintf("%s  again: %s\n", f.Report, f.Again) }
@@ -60,8 +63,8 @@ type unmetAssertion struct {
 // maxFailures bounds the failures shown of one test, whose subtests may have other names with each seed.
 const maxFailures = 20
 
-// addRun counts a run, and returns its failures that have a new cause. again is the command that reproduces the run.
-func (p *packageResult) addRun(r *suite.Run, again string) (unseen []testFailure) {
+// addRun counts a run, and returns its failures that have a new cause. describe is called only for those.
+func (p *packageResult) addRun(r *suite.Run, describe func(suite.Failure) testFailure) (unseen []testFailure) {
 	p.Runs++
 	for _, t := range r.Tests {
 		if strings.Contains(t.Name, "/") { // a subtest
@@ -84,7 +87,7 @@ func (p *packageResult) addRun(r *suite.Run, again string) (unseen []testFailure
 		test.Outcome = outcomeFail
 		test.FailedRuns++
 		if len(test.Failures) < maxFailures && slices.ContainsFunc(f.Causes, func(cause string) bool { return !test.causes[cause] }) {
-			failure := testFailure{r.Seed, f.Report, again}
+			failure := describe(f)
 			test.Failures, unseen = append(test.Failures, failure), append(unseen, failure)
 			for _, cause := range f.Causes {
 				test.causes[cause] = true

@@ -22,6 +22,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/junit"
+	"github.com/seedbed-sim/seedbed/internal/preempt"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
 )
 
@@ -30,6 +31,9 @@ select choices, map iteration, random numbers and network latency, so the same s
 
 Name packages as for "go test": ./store, ./... or an import path; the default is the current directory. Flags take one dash
 or two. Arguments after -args go to the tests.
+
+Most seeds preempt goroutines at locks, channel operations and atomics. Some also hold goroutines and delay timers by up to
+100 ms, as a busy machine does. A failure is shrunk to the switches that it needs, each with its goroutine, file and line.
 
 A test also fails if it violates an assertion of package assert or of the Antithesis SDK.
 
@@ -42,6 +46,7 @@ type testCommand struct {
 	seeds     seeds.Ranges
 	verbose   bool
 	failFast  bool
+	noShrink  bool
 	filtered  bool // some tests may be left out, so assertions need not be reached
 	asJSON    bool
 	junitFile string
@@ -89,6 +94,9 @@ func (t *testCommand) defineFlags(f *pflag.FlagSet) {
 	f.String("seeds", "1", "run the tests with each of these `SEEDS`, such as 1-100,777")
 	f.BoolVarP(&t.verbose, "verbose", "v", false, "show the output of all tests")
 	f.BoolVar(&t.failFast, "failfast", false, "stop at the first seed that fails")
+	f.BoolVar(&t.suite.ExactTimers, "exact-timers", false, "fire no timer late and hold no goroutine, for tests that rely on timing")
+	f.BoolVar(&t.suite.NoPreemption, "no-preemption", false, "switch goroutines only when they block or their time slice ends")
+	f.BoolVar(&t.noShrink, "no-shrink", false, "do not rerun a failure to find the goroutine switches that it needs")
 	f.BoolVar(&t.asJSON, "json", false, "print the results as one JSON object, and the usual output on standard error")
 	f.StringVar(&t.junitFile, "junit", "", "also write the results to this `FILE` as JUnit XML")
 	f.DurationVar(&t.suite.Timeout, "timeout", 10*time.Minute, "panic with all stacks after this much virtual `TIME`; 0 means a year")
@@ -122,7 +130,7 @@ func (t *testCommand) applyFlags(f *pflag.FlagSet, testArgs []string) (err error
 	t.suite.Args = append(t.suite.Args, testArgs...)
 	f.Visit(func(g *pflag.Flag) {
 		switch value := g.Value.String(); {
-		case slices.Contains([]string{"seeds", "verbose", "failfast", "json", "junit"}, g.Name):
+		case slices.Contains([]string{"seeds", "verbose", "failfast", "no-shrink", "json", "junit"}, g.Name):
 		case g.Name == "env":
 			for _, e := range t.suite.Env {
 				t.again = append(t.again, "--env", cmdline.Quote(e))
@@ -238,7 +246,8 @@ func (t *testCommand) runSeeds(p build.Package, s *suite.Suite, result *packageR
 		if t.verbose {
 			fmt.Fprintf(t.text, "=== SEED  %d\n%s\n", r.Seed, strings.Join(r.Lines, "\n"))
 		}
-		for _, f := range result.addRun(r, t.formatAgain(p, r.Seed)) {
+		describe := func(f suite.Failure) testFailure { return t.describeFailure(p, s, r, f) }
+		for _, f := range result.addRun(r, describe) {
 			fmt.Fprint(t.text, f)
 		}
 		progress.done.Store(int64(result.Runs))
@@ -253,6 +262,22 @@ func (t *testCommand) runSeeds(p build.Package, s *suite.Suite, result *packageR
 			result.Nondeterminism = fmt.Sprintf("seed %d is nondeterministic: its runs have the hashes %x and %x", sample.Seed, sample.Hash, again.Hash)
 		}
 	}
+}
+
+// describeFailure adds the switches that a failure needs, and the command that reproduces it.
+func (t *testCommand) describeFailure(p build.Package, s *suite.Suite, r *suite.Run, f suite.Failure) testFailure {
+	failure := testFailure{Seed: r.Seed, Report: f.Report, Again: t.formatAgain(p, r.Seed)}
+	if t.noShrink {
+		return failure
+	}
+	if schedule := s.ShrinkSchedule(r, f); schedule != nil {
+		failure.Switches = schedule.Switches
+		failure.Report += "  preemption: " + strings.ReplaceAll(schedule.String(), "\n", "\n  ") + "\n"
+	}
+	if slices.ContainsFunc(failure.Switches, func(s preempt.Switch) bool { return s.Hold > 0 }) {
+		failure.Report += "  if the test means to rely on timing, use --exact-timers\n"
+	}
+	return failure
 }
 
 // formatAgain returns the command that reproduces a run. It runs all tests, since those before a failure affect its random draws.

@@ -42,11 +42,13 @@ var rules = []rule{
 	{pkg: "models/siblings", ours: "sim clock", linted: true},                                               // what stores share that take writes anywhere
 	{pkg: "models/journal", ours: "models/replicated wal sim", linted: true},                                // what members keep of such a log
 	{pkg: "models/*", ours: "models/replicated models/siblings models/journal wal sim clock", linted: true}, // never one another else
+	{pkg: "internal/preempt", ours: "sim", linted: true},
+	{pkg: "internal/interleave", ours: "internal/preempt sim", linted: true},
 	{pkg: "netsim", ours: "sim clock", linted: true},
 	{pkg: "disksim", ours: "sim clock internal/volume internal/fileop", linted: true},
 	{pkg: "internal/fileop", ours: "sim", linted: true},
 	{pkg: "internal/volume", ours: "sim internal/fileop", linted: true},
-	{pkg: "nemesis", ours: "netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
+	{pkg: "nemesis", ours: "internal/preempt netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
 	{pkg: "internal/topic", ours: "sim internal/collect", linted: true},
 	{pkg: "checkers", ours: "sim clock internal/collect internal/topic", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
 	{pkg: "internal/consistency", ours: "checkers sim internal/collect", linted: true},
@@ -60,9 +62,9 @@ var rules = []rule{
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "internal/wire harness checkers nemesis trace sim clock internal/schedule internal/chance"},
-	{pkg: "harness", ours: "internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
-	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                          // and no protocol
-	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                              // any replicated log, and no protocol
+	{pkg: "harness", ours: "internal/preempt internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
+	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                                           // and no protocol
+	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                                               // any replicated log, and no protocol
 	{pkg: "internal/logline"},
 	{pkg: "internal/runlog", ours: "harness checkers nemesis trace sim clock internal/fileop internal/logline"},
 	{pkg: "internal/diskimage", ours: "harness nemesis disksim sim internal/fileop internal/volume"},
@@ -78,7 +80,7 @@ var rules = []rule{
 	{pkg: "internal/unwind"}, // reads the memory of Go programs
 	{pkg: "internal/stacks", ours: "internal/unwind harness checkers nemesis sim clock"}, // never WebAssembly
 
-	{pkg: "internal/story", ours: "harness report nemesis trace sim clock internal/chance internal/fileop internal/logline internal/runlog internal/stacks internal/unwind internal/wire"},
+	{pkg: "internal/story", ours: "internal/preempt harness report nemesis trace sim clock internal/chance internal/fileop internal/logline internal/runlog internal/stacks internal/unwind internal/wire"},
 	{pkg: "internal/bugreport", ours: "harness report trace internal/story internal/chance internal/logline internal/provenance internal/unwind"},
 
 	{pkg: "assert"}, // is compiled into users' programs
@@ -93,7 +95,7 @@ var rules = []rule{
 	{pkg: "guest/internal/linux", linted: true},
 	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"}, // never WebAssembly
 	{pkg: "guest/wasm", others: "github.com/tetratelabs/wazero"},                                  // which only its tests import
-	{pkg: "guest", ours: "internal/codecover internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest", ours: "internal/preempt internal/interleave internal/codecover internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},
@@ -101,9 +103,9 @@ var rules = []rule{
 	{pkg: "guest/service", ours: "guest/internal/inet guest/internal/tcp harness nemesis trace sim", linted: true},
 	{pkg: "internal/services/kafka", ours: "guest guest/service internal/kafka internal/wire internal/collect harness checkers nemesis sim clock",
 		others: "github.com/twmb/franz-go github.com/klauspost/compress github.com/pierrec/lz4/v4"},
-	{pkg: "guest/world", ours: "internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build", ours: "internal/codecover internal/provenance guest/wasm internal/cache"},   // runs the go command, and knows no world
-	{pkg: "guest/suite", ours: "internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
+	{pkg: "guest/world", ours: "internal/preempt internal/interleave internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/build", ours: "internal/codecover internal/provenance guest/wasm internal/cache"},                                        // runs the go command, and knows no world
+	{pkg: "guest/suite", ours: "internal/preempt internal/interleave internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
 	{pkg: "harness/measure", others: "github.com/spf13/pflag gonum.org/v1/plot"},
@@ -116,7 +118,7 @@ var rules = []rule{
 	{pkg: "simtest/clustertest", ours: "simtest guest/world"},
 	{pkg: "cli", ours: "internal/codecover internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
-	{pkg: "internal/commands", ours: "cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
+	{pkg: "internal/commands", ours: "internal/preempt cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},
 	{pkg: "cmd/seedbed", ours: "internal/commands"},
 	{pkg: "cmd/seedbed-guest", ours: "internal/commands"},

@@ -26,6 +26,7 @@ type Family struct {
 func (f Family) Apply(space *nemesis.Space, p nemesis.Plan, i int) nemesis.Plan {
 	draws := sim.NewStream(f.Seed, f.Purpose, uint64(i))
 	p.Seed, p.Baseline = 1+sim.Scale(draws.Next(), 1e9), nemesis.Baseline{}
+	p.Preemption = p.Preemption.Vary(i)
 	if !f.Jitters(i) {
 		return p
 	}

@@ -48,6 +48,7 @@ const (
 	File       Kind = "file" // any other file operation
 	Log        Kind = "log"
 	Goroutines Kind = "goroutines"
+	Switch     Kind = "switch" // of goroutines
 	Request    Kind = "request"
 	Doomed     Kind = "doomed" // the chance of the failure jumps
 	Violation  Kind = "violation"
@@ -131,7 +132,7 @@ func Tell(in Input) (*Story, error) {
 	}
 	files := r.proposeFileEvents()
 	events := slices.Concat(r.proposeFaults(focus), r.proposeExits(), files, r.proposeLogLines(s.Unusual, files),
-		proposeGoroutines(s.Suspects), r.proposeRequests(), r.proposeJump(in.Chance), r.proposeViolation())
+		r.proposeSwitches(), proposeGoroutines(s.Suspects), r.proposeRequests(), r.proposeJump(in.Chance), r.proposeViolation())
 	s.Events = selectEvents(append(events, r.proposeCitedSteps(in.Trace)...), s.countFreeLines())
 	if in.Source != "" {
 		s.Commands = r.suggestCommands(in, s.Events)

@@ -1,0 +1,125 @@
+package guest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/guest/wasm"
+	"github.com/seedbed-sim/seedbed/internal/unwind"
+)
+
+// Hooks are added to the WebAssembly rather than to Go's library, so a program's memory and counted work are the same
+// with and without them. A run differs only from its first switch on.
+
+// Bits of the global that enables hooks.
+const (
+	gateRuntime = 1 << iota // the runtime makes goroutines runnable, and runs them
+	gateParked              // it looks for work, which matters while the host has taken goroutines from it
+	gateSync
+	gateCalls
+)
+
+// role is what a function means to preemption.
+type role uint8
+
+const (
+	roleNone role = iota
+	roleSync
+	roleAtomic // an assembly stub that jumps to the runtime's implementation
+	roleCall
+	roleTimer
+	roleStatus
+	roleExecute
+	roleFindWork
+	roleIdle
+	rolePoll
+	roleSchedule
+	roleMorestack
+	roles
+)
+
+var gates = [roles]int{
+	roleSync: gateSync, roleAtomic: gateSync, roleCall: gateCalls,
+	roleTimer: gateRuntime, roleStatus: gateRuntime, roleExecute: gateRuntime,
+	roleFindWork: gateParked, roleIdle: gateParked, rolePoll: gateParked,
+}
+
+// runtimeFunctions are in every program.
+var runtimeFunctions = [roles]string{
+	roleStatus: "runtime.casgstatus", roleExecute: "runtime.execute", roleFindWork: "runtime.stockFindRunnable",
+	roleIdle: "runtime.stealWork", rolePoll: "runtime.stockNetpoll",
+	roleSchedule: "runtime.schedule", roleMorestack: "runtime.morestack",
+}
+
+// timerFunctions run when a timer fires.
+var timerFunctions = []string{"runtime.goroutineReady", "time.sendTime", "time.goFunc"}
+
+// statements are the synchronizing statements, by the function that the compiler calls for them.
+var statements = map[string]string{
+	"runtime.chansend1": "a send", "runtime.chanrecv1": "a receive", "runtime.chanrecv2": "a receive",
+	"runtime.selectgo": "select", "runtime.selectnbsend": "select", "runtime.selectnbrecv": "select",
+	"runtime.closechan": "close", "runtime.chanlen": "len", "runtime.newproc": "a go statement",
+}
+
+// syncPrefixes begin the names of the library's synchronizing functions.
+var syncPrefixes = []string{
+	"sync.", "sync/atomic.", "internal/sync.", "context.", "io.(*pipe)", "io.(*Pipe",
+	"time.(*Timer)", "time.(*Ticker)", "time.stopTimer", "time.resetTimer",
+}
+
+// hookTable describes a program's functions, by their index in its code.
+type hookTable struct {
+	hooks   []wasm.Hook
+	roles   []role
+	isUser  []bool        // it is outside the standard library
+	entries [roles]uint64 // of runtimeFunctions
+}
+
+func entryOf(function int) uint64 { return uint64(firstFunction+function) << 16 }
+func functionAt(pc uint64) int    { return int(pc>>16) - firstFunction }
+
+// addHooks returns the code section with hooks that call the import host.
+func (i *image) addHooks(code []byte, host int) ([]byte, error) {
+	symbols, err := i.loadSymbols()
+	if err != nil {
+		return nil, err
+	}
+	t := &i.hookTable
+	for function := range wasm.Read(code).Number() {
+		f := symbols.DescribeFunction(entryOf(function))
+		r := findRole(f)
+		t.hooks, t.roles = append(t.hooks, wasm.Hook{Mask: gates[r]}), append(t.roles, r)
+		t.isUser, t.entries[r] = append(t.isUser, isUserCode(f)), entryOf(function)
+	}
+	for r, name := range runtimeFunctions {
+		if name != "" && t.entries[r] == 0 {
+			return nil, fmt.Errorf("its runtime has no function %s, so its release of Go is not supported", name)
+		}
+	}
+	return wasm.AddHooks(code, t.hooks, i.gateGlobal(), host), nil
+}
+
+// gateGlobal precedes the loop counter.
+func (i *image) gateGlobal() int { return i.globals - 2 }
+
+func isUserCode(f unwind.Frame) bool { return strings.HasSuffix(f.File, ".go") && !f.IsStandard() }
+
+func findRole(f unwind.Frame) role {
+	name := f.Function
+	switch {
+	case isUserCode(f) && strings.Contains(f.File, "@"): // a dependency
+		return roleNone
+	case isUserCode(f):
+		return roleCall
+	case f.File == "sync/atomic/asm.s":
+		return roleAtomic
+	case slices.Contains(timerFunctions, name):
+		return roleTimer
+	case strings.HasSuffix(name, "Slow") || strings.Contains(name, "runtime_proc"):
+		return roleNone // the operation has had its switch point, or must not have one
+	case statements[name] != "" || slices.ContainsFunc(syncPrefixes, func(p string) bool { return strings.HasPrefix(name, p) }):
+		return roleSync
+	}
+	return role(max(slices.Index(runtimeFunctions[:], name), 0))
+}

@@ -1,0 +1,197 @@
+package guest
+
+import (
+	"time"
+
+	"github.com/seedbed-sim/seedbed/internal/interleave"
+	"github.com/seedbed-sim/seedbed/internal/preempt"
+)
+
+// preemptor connects the hooks of a process to its interleave.Scheduler.
+//
+// A goroutine is preempted as by a failed stack check, at the entry of a function. When the runtime is about to run it
+// again, the host takes it away, and later hands it back as if it were stolen from another processor. To the garbage
+// collector and to testing/synctest it is runnable all the while.
+type preemptor struct {
+	*process
+	policy *interleave.Scheduler
+	table  *hookTable
+	sites  *siteCache
+
+	sp         uint32 // in the current hook: the address of the return address, which arguments and results follow
+	timerFired bool   // the next goroutine to become runnable was woken by a timer
+	pointsLeft int    // in the window
+	windowEnd  time.Duration
+}
+
+// A hook costs far more than an atomic operation, so hot loops run without switch points for most of each window.
+const (
+	pointWindow     = time.Millisecond
+	pointsPerWindow = 20_000
+)
+
+// Go's registers, besides stackGlobal.
+const (
+	contextGlobal   = 1
+	goroutineGlobal = 2
+)
+
+// Results of a hook.
+const (
+	proceed = iota
+	jumped
+)
+
+// startPreemption enables the hooks if the node has a schedule.
+func (g *process) startPreemption() {
+	if g.options.Preemption == nil {
+		return
+	}
+	if g.instance.sites == nil {
+		g.instance.sites = newSiteCache(g.program.image.symbols.table)
+	}
+	g.preemptor = &preemptor{
+		process: g, policy: g.options.Preemption.StartProcess(g.kernel),
+		table: &g.program.image.hookTable, sites: g.instance.sites,
+	}
+	g.preemptor.updateGate()
+}
+
+func (p *preemptor) updateGate() {
+	if now := p.kernel.Monotonic(); now >= p.windowEnd {
+		p.windowEnd, p.pointsLeft = now+pointWindow, pointsPerWindow
+	}
+	gate := gateRuntime
+	if p.policy.HasParked() {
+		gate |= gateParked
+	}
+	if p.pointsLeft > 0 {
+		if gate |= gateSync; p.options.Preemption.Schedule.Calls {
+			gate |= gateCalls
+		}
+	}
+	p.instance.globals[p.program.image.gateGlobal()].Set(uint64(gate))
+}
+
+func (p *preemptor) handleHook(function int) uint64 {
+	p.sp = uint32(p.instance.globals[stackGlobal].Get())
+	switch p.table.roles[function] {
+	case roleTimer:
+		p.timerFired = p.runningGoroutine() == 0
+	case roleStatus: // casgstatus(gp *g, from, to uint32)
+		p.trackStatus(interleave.Handle(p.readWord(1)), uint32(p.readWord(2)), uint32(p.readWord(2)>>32))
+	case roleExecute: // execute(gp *g, inheritTime bool)
+		defer p.updateGate()
+		return p.maybePark(interleave.Handle(p.readWord(1)))
+	case roleFindWork: // findRunnable() (gp *g, inheritTime, tryWakeP bool)
+		if starved := p.policy.ResumeStarved(); starved != 0 {
+			return p.returnWords(uint64(starved), 0)
+		}
+	case roleIdle: // stealWork(now int64) (gp *g, inheritTime bool, now, pollUntil int64, newWork bool)
+		// Any pollUntil keeps the runtime from reporting a deadlock while goroutines are held.
+		now, pollUntil := p.readWord(1), uint64(p.monotonic()+time.Hour)
+		return p.returnWords(now, uint64(p.policy.Resume()), 0, now, pollUntil, 0)
+	case rolePoll: // netpoll(delay int64)
+		p.memory.write64(p.sp+8, uint64(p.policy.LimitWait(time.Duration(p.readWord(1)))))
+	default:
+		return p.maybePreempt(function)
+	}
+	return proceed
+}
+
+func (p *preemptor) trackStatus(g interleave.Handle, from, to uint32) {
+	const runnable, dead = 1, 6
+	switch {
+	case to == runnable && p.timerFired:
+		p.timerFired = false
+		p.policy.Enqueue(g, preempt.Timer)
+	case to == runnable && from == dead:
+		p.policy.Enqueue(g, preempt.Start)
+	case to == runnable:
+		p.policy.Enqueue(g, preempt.Wake)
+	case from == runnable: // coroutines do not pass through execute
+		p.policy.Dequeue(g)
+	case to == dead:
+		p.policy.Forget(g)
+	}
+}
+
+// maybePreempt handles the switch point at the entry of a function.
+func (p *preemptor) maybePreempt(function int) uint64 {
+	if p.pointsLeft--; p.pointsLeft == 0 {
+		p.updateGate()
+	}
+	caller, entry, hook := p.readWord(0), entryOf(function), &p.table.hooks[function]
+	if !p.table.isUserPC(caller) {
+		return proceed
+	}
+	if p.memory.read64(p.sp-8) == entry { // the runtime restarts the function, after a switch or on a larger stack
+		p.memory.write64(p.sp-8, 0)
+		return proceed
+	}
+	g := p.runningGoroutine()
+	if uint64(g) != p.instance.globals[goroutineGlobal].Get() { // on the system stack
+		return proceed
+	}
+	if !p.reachPoint(interleave.Handle(g), p.sites.findCall(caller, entry), uint32(p.readWord(1))) {
+		return proceed
+	}
+	if p.table.roles[function] == roleAtomic { // the stub has no map of its pointer arguments, but its target has
+		entry = entryOf(hook.Callee - p.program.image.imports)
+	}
+	if !hook.IsClosure { // the garbage collector would follow a stale pointer
+		p.instance.globals[contextGlobal].Set(0)
+	}
+	p.memory.write64(g+stackGuardOffset, stackPreempt)
+	p.memory.write64(p.sp-8, entry)
+	return p.jumpTo(p.table.entries[roleMorestack], p.sp-8)
+}
+
+// maybePark handles the switch point at which a goroutine gets the CPU. If it must not run, the scheduler starts over.
+func (p *preemptor) maybePark(g interleave.Handle) uint64 {
+	p.timerFired = false
+	caller, schedule := p.readWord(0), p.table.entries[roleSchedule]
+	if functionAt(caller) != functionAt(schedule) {
+		return proceed
+	}
+	if cause := p.policy.Dequeue(g); cause != "" {
+		p.reachPoint(g, p.findWakeSite(p.sites.symbols.ReadRegisters(p.memory, uint64(g)), cause), 0)
+	}
+	if !p.policy.Park(g) {
+		return proceed
+	}
+	return p.jumpTo(schedule, p.sp+p.sites.findFrameSize(caller))
+}
+
+// reachPoint reports whether the goroutine is to be preempted. site may be nil.
+func (p *preemptor) reachPoint(g interleave.Handle, site *interleave.Site, object uint32) bool {
+	if site == nil {
+		return false
+	}
+	id := p.sites.symbols.ReadRegisters(p.memory, uint64(g)).ID
+	made := p.policy.Reach(interleave.Point{Handle: g, ID: int64(id), Site: site, Object: object})
+	if made != nil && len(p.options.Preemption.Schedule.Switches) > 0 { // a strategy's switches would flood the trace
+		p.kernel.Emit(preempt.NewFact(*made))
+	}
+	return made != nil
+}
+
+func (p *preemptor) runningGoroutine() uint32 {
+	return p.memory.read32(p.memory.read32(p.shared + runningOffset))
+}
+
+func (p *preemptor) readWord(i uint32) uint64 { return p.memory.read64(p.sp + 8*i) }
+
+// returnWords skips the hooked function, and leaves these words in place of its arguments and results.
+func (p *preemptor) returnWords(words ...uint64) uint64 {
+	for i, word := range words {
+		p.memory.write64(p.sp+8*uint32(i+1), word)
+	}
+	return p.jumpTo(p.readWord(0), p.sp+8)
+}
+
+func (p *preemptor) jumpTo(pc uint64, sp uint32) uint64 {
+	p.memory.write64(sp-8, pc)
+	p.instance.globals[stackGlobal].Set(uint64(sp))
+	return jumped
+}
