@@ -50,6 +50,8 @@ type Kind[F Fault] struct {
 	Late bool
 	// StrikesDown says that the fault strikes nodes that are down, too. Others are moot there.
 	StrikesDown bool
+	// FindsNodes says that the fault names no nodes, and that its Strike passes over those that Scene.Exempts.
+	FindsNodes bool
 
 	// What the kind keeps down. A plan is refused if its faults contradict each other: if one boots or strikes a node that
 	// another one has taken out for ever, say.

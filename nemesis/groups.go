@@ -102,7 +102,7 @@ func (p *Plan) struckNodes(f Fault) (ids []sim.NodeID) {
 		return nil
 	}
 	kindOf(f).Fields(&f, &Codec{plan: p, mute: true, named: &ids})
-	if len(ids) == 0 { // a fault of all links
+	if len(ids) == 0 && !kindOf(f).FindsNodes { // a fault of all links
 		return (&Drawing{plan: p}).ids()
 	}
 	return ids
