@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/scenarios/dynamo"
 	"github.com/seedbed-sim/seedbed/scenarios/gossip"
 	"github.com/seedbed-sim/seedbed/scenarios/lease"
+	"github.com/seedbed-sim/seedbed/scenarios/objectlog"
 	"github.com/seedbed-sim/seedbed/scenarios/olep"
 	"github.com/seedbed-sim/seedbed/scenarios/overload"
 	"github.com/seedbed-sim/seedbed/scenarios/raft"
@@ -28,6 +29,6 @@ import (
 func Catalogue() *harness.Registry {
 	return harness.NewRegistry(slices.Concat(
 		arithmetic.Scenarios(), aurora.Scenarios(), commit.Scenarios(), consensus.Scenarios(), controller.Scenarios(), disk.Scenarios(), durable.Scenarios(), dynamo.Scenarios(), gossip.Scenarios(), lease.Scenarios(), olep.Scenarios(), overload.Scenarios(), raft.Scenarios(),
-		sharedlog.Scenarios(),
+		objectlog.Scenarios(), sharedlog.Scenarios(),
 	)...)
 }

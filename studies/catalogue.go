@@ -8,6 +8,7 @@ import (
 	consensus "github.com/seedbed-sim/seedbed/scenarios/consensus/studies"
 	dynamo "github.com/seedbed-sim/seedbed/scenarios/dynamo/studies"
 	gossip "github.com/seedbed-sim/seedbed/scenarios/gossip/studies"
+	objectlog "github.com/seedbed-sim/seedbed/scenarios/objectlog/studies"
 	olep "github.com/seedbed-sim/seedbed/scenarios/olep/studies"
 	overload "github.com/seedbed-sim/seedbed/scenarios/overload/studies"
 	raft "github.com/seedbed-sim/seedbed/scenarios/raft/studies"
@@ -29,7 +30,7 @@ type (
 
 // Catalogue lists the project's own studies, by name.
 func Catalogue() []*measure.Study {
-	return slices.Concat(consensus.Studies(), dynamo.Studies(), gossip.Studies(), olep.Studies(), overload.Studies(), raft.Studies())
+	return slices.Concat(consensus.Studies(), dynamo.Studies(), gossip.Studies(), objectlog.Studies(), olep.Studies(), overload.Studies(), raft.Studies())
 }
 
 // Deprecated: Use [measure.Find].
