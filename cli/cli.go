@@ -145,7 +145,7 @@ it found a failure.`),
 	c.SetVersionTemplate("{{.Version}}\n")
 	c.SetHelpCommand(a.helpCommand())
 	c.AddCommand(a.listCommand(), a.planCommand(), a.runCommand(), a.sweepCommand(), a.mergeCommand(), a.shrinkCommand(), a.verifyCommand(), a.mutantsCommand(), a.traceCommand(), a.stateCommand(), a.checkCommand(), a.exportCommand(), a.explainCommand(), a.diffCommand(), a.viewCommand())
-	c.AddCommand(a.logsCommand(), a.filesCommand(), a.bugreportCommand())
+	c.AddCommand(a.logsCommand(), a.filesCommand(), a.objectsCommand(), a.bugreportCommand())
 	if len(a.studies) > 0 {
 		c.AddCommand(a.studyCommand())
 	}

@@ -116,11 +116,25 @@ func (*stepTimes) Log(sim.NodeID, string)          {}
 func (*stepTimes) Settled(uint64, sim.NodeID, any) {}
 
 func (q *diskQuery) readDisks() (*disksJSON, error) {
+	var images []diskimage.Image
+	step, at, err := q.replayToMoment(func(o harness.Options) (result harness.Result) {
+		result, images = diskimage.Replay(q.scenario, q.plan, o, q.durable)
+		return result
+	})
+	if err != nil {
+		return nil, err
+	}
+	images = slices.DeleteFunc(images, func(i diskimage.Image) bool { return !slices.Contains(q.nodes, i.Node) })
+	return &disksJSON{Scenario: q.scenario.Name, Seed: q.plan.Seed, Step: step, At: at, Durable: q.durable, Disks: images}, nil
+}
+
+// replayToMoment calls replay with options that stop at the query's step or time, and returns the last step.
+func (q *diskQuery) replayToMoment(replay func(harness.Options) harness.Result) (uint64, clock.Time, error) {
 	until := q.step
 	if q.recorded != nil || q.at != nil {
 		times, err := q.surveyRun()
 		if err != nil {
-			return nil, err
+			return 0, 0, err
 		}
 		if q.at != nil {
 			after, _ := slices.BinarySearchFunc(times, *q.at, func(t, at clock.Time) int { return cmp.Or(cmp.Compare(t, at), -1) })
@@ -131,17 +145,16 @@ func (q *diskQuery) readDisks() (*disksJSON, error) {
 	var times stepTimes
 	o := q.options()
 	o.UntilStep, o.Observer = until, &times
-	result, images := diskimage.Replay(q.scenario, q.plan, o, q.durable)
+	result := replay(o)
 	switch {
 	case result.Err != nil:
-		return nil, result.Err
+		return 0, 0, result.Err
 	case q.step > result.Steps:
-		return nil, fmt.Errorf("--step %d is beyond the end: the run has %d steps", q.step, result.Steps)
+		return 0, 0, fmt.Errorf("--step %d is beyond the end: the run has %d steps", q.step, result.Steps)
 	case len(times) == 0:
-		return nil, fmt.Errorf("the run has no steps: %s", result.Line())
+		return 0, 0, fmt.Errorf("the run has no steps: %s", result.Line())
 	}
-	images = slices.DeleteFunc(images, func(i diskimage.Image) bool { return !slices.Contains(q.nodes, i.Node) })
-	return &disksJSON{Scenario: q.scenario.Name, Seed: q.plan.Seed, Step: result.Steps, At: times[len(times)-1], Durable: q.durable, Disks: images}, nil
+	return result.Steps, times[len(times)-1], nil
 }
 
 // surveyRun replays the whole run for the times of its steps. It finds the scenario of a trace, and checks that the replay is the
@@ -213,12 +226,17 @@ func (q *diskQuery) printDisks(j *disksJSON) error {
 			}
 		}
 	}
-	for _, warning := range j.Warnings {
+	return q.printListing(&t, j.Extracted, j.Warnings)
+}
+
+// printListing prints a table, with the directory into which its entries were extracted, if any.
+func (q *diskQuery) printListing(t *cmdline.Table, extracted string, warnings []string) error {
+	for _, warning := range warnings {
 		fmt.Fprintf(q.stderr, "%s: warning: %s\n", q.name, warning)
 	}
 	err := t.Write(q.stdout)
-	if j.Extracted != "" {
-		fmt.Fprintf(q.stdout, "extracted into %s\n", j.Extracted)
+	if extracted != "" {
+		fmt.Fprintf(q.stdout, "extracted into %s\n", extracted)
 	}
 	return err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/placeholders"
 	_ "github.com/seedbed-sim/seedbed/internal/services/kafka" // registers its kind
+	_ "github.com/seedbed-sim/seedbed/internal/services/s3"    // registers its kind
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"

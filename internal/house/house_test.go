@@ -38,6 +38,7 @@ var rules = []rule{
 	{pkg: "clock", linted: true},
 	{pkg: "sim", ours: "clock internal/layout internal/protobuf", linted: true},
 	{pkg: "wal", ours: "sim clock", linted: true},
+	{pkg: "models/objectlog", ours: "models/objectstore sim", linted: true},
 	{pkg: "models/replicated", ours: "sim", linted: true},                                                   // what protocols of replicated logs share
 	{pkg: "models/siblings", ours: "sim clock", linted: true},                                               // what stores share that take writes anywhere
 	{pkg: "models/journal", ours: "models/replicated wal sim", linted: true},                                // what members keep of such a log
@@ -49,11 +50,13 @@ var rules = []rule{
 	{pkg: "internal/fileop", ours: "sim", linted: true},
 	{pkg: "internal/volume", ours: "sim internal/fileop", linted: true},
 	{pkg: "nemesis", ours: "internal/preempt netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
+	{pkg: "nemesis/objectfaults", ours: "models/objectstore nemesis sim", linted: true},
+	{pkg: "internal/s3route"},
 	{pkg: "internal/topic", ours: "sim internal/collect", linted: true},
 	{pkg: "checkers", ours: "sim clock internal/collect internal/topic", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
 	{pkg: "internal/consistency", ours: "checkers sim internal/collect", linted: true},
 	{pkg: "trace", ours: "sim clock internal/layout internal/protobuf internal/packet internal/fileop", others: "github.com/klauspost/compress"},
-	{pkg: "internal/wire", ours: "internal/packet trace sim clock", others: "golang.org/x/net"},
+	{pkg: "internal/wire", ours: "internal/s3route internal/packet trace sim clock", others: "golang.org/x/net"},
 	{pkg: "internal/wire/wiretest", ours: "guest/tcp guest/udp netsim trace sim clock", others: suites},
 	{pkg: "internal/kafka", ours: "models/raft models/journal models/replicated trace sim clock internal/collect", linted: true},
 	{pkg: "export", ours: "trace checkers sim clock internal/collect internal/packet internal/wire"}, // never a scenario
@@ -68,10 +71,11 @@ var rules = []rule{
 	{pkg: "internal/logline"},
 	{pkg: "internal/runlog", ours: "harness checkers nemesis trace sim clock internal/fileop internal/logline"},
 	{pkg: "internal/diskimage", ours: "harness nemesis disksim sim internal/fileop internal/volume"},
+	{pkg: "internal/bucketimage", ours: "harness models/objectstore nemesis sim clock"},
 	{pkg: "internal/monitor", ours: "harness nemesis netsim sim"},
 	{pkg: "internal/logcheck", ours: "internal/monitor harness models/raft models/replicated checkers nemesis sim internal/collect"},
 	{pkg: "scenarios/internal/kit", ours: "harness nemesis netsim sim"},
-	{pkg: "scenarios/*", ours: "harness harness/group scenarios/internal/kit models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck internal/collect"},
+	{pkg: "scenarios/*", ours: "nemesis/objectfaults harness harness/group scenarios/internal/kit models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck internal/collect"},
 	{pkg: "scenarios", ours: "harness scenarios/*"},
 
 	{pkg: "live", ours: "sim clock"}, // the real world, for any model
@@ -101,6 +105,7 @@ var rules = []rule{
 	{pkg: "internal/placeholders"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
 	{pkg: "guest/service", ours: "guest/internal/inet guest/internal/tcp harness nemesis trace sim", linted: true},
+	{pkg: "internal/services/s3", ours: "guest/service internal/s3route models/objectstore nemesis/objectfaults nemesis trace sim clock"},
 	{pkg: "internal/services/kafka", ours: "guest guest/service internal/kafka internal/wire internal/collect harness checkers nemesis sim clock",
 		others: "github.com/twmb/franz-go github.com/klauspost/compress github.com/pierrec/lz4/v4"},
 	{pkg: "guest/world", ours: "internal/preempt internal/interleave internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/runlog", others: "go.yaml.in/yaml/v3"},
@@ -116,7 +121,7 @@ var rules = []rule{
 	{pkg: "simtest", ours: "internal/story internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
 	{pkg: "simtest/clustertest", ours: "simtest guest/world"},
-	{pkg: "cli", ours: "internal/codecover internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
+	{pkg: "cli", ours: "internal/bucketimage internal/codecover internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "internal/preempt cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},

@@ -133,6 +133,7 @@ func Tell(in Input) (*Story, error) {
 	files := r.proposeFileEvents()
 	events := slices.Concat(r.proposeFaults(focus), r.proposeExits(), files, r.proposeLogLines(s.Unusual, files),
 		r.proposeSwitches(), proposeGoroutines(s.Suspects), r.proposeRequests(), r.proposeJump(in.Chance), r.proposeViolation())
+	events = append(events, r.proposeObjectRequests()...)
 	s.Events = selectEvents(append(events, r.proposeCitedSteps(in.Trace)...), s.countFreeLines())
 	if in.Source != "" {
 		s.Commands = r.suggestCommands(in, s.Events)

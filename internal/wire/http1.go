@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -30,22 +31,20 @@ func (d *decoder) decodeHTTP1() {
 		}
 		d.protocol = HTTP1
 		h.contentLength = max(h.contentLength, 0)
+		method, _, _ := strings.Cut(h.text, " ")
+		h.text = cmp.Or(nameS3Request(d.up.data[h.start:h.end]), h.text)
 		request := d.up.readBody(h, Message{Kind: Request})
-		if switched := d.readResponses(request); switched {
+		if switched := d.readResponses(request, method); switched {
 			return
 		}
 	}
 	if d.protocol == HTTP1 {
-		d.readResponses(nil) // such as a 400 for a request that is not one
+		d.readResponses(nil, "") // such as a 400 for a request that is not one
 	}
 }
 
 // readResponses reads up to the final response to a request, and reports whether the connection stops being HTTP/1 after it.
-func (d *decoder) readResponses(request *Message) (switched bool) {
-	method := ""
-	if request != nil {
-		method, _, _ = strings.Cut(request.Text, " ")
-	}
+func (d *decoder) readResponses(request *Message, method string) (switched bool) {
 	for {
 		h, ok := d.down.readHead(statusLine)
 		if !ok {

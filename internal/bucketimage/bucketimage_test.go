@@ -1,0 +1,42 @@
+package bucketimage
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/scenarios/objectlog"
+)
+
+func TestObjectsFollowTheirHistory(t *testing.T) {
+	const key = "log/segments/00000000"
+	s := objectlog.Scenarios()[0]
+	plan := s.Plan(1)
+	plan.Faults = nil
+	result, images := Replay(s, plan, harness.Options{})
+	require.Equal(t, s.Run(plan, harness.Options{}).Hash, result.Hash)
+	var seen []string
+	for _, request := range images[0].History(key) {
+		_, then := Replay(s, plan, harness.Options{UntilStep: request.Step})
+		dir := t.TempDir()
+		_, err := then[0].Extract(dir)
+		require.NoError(t, err)
+		content, _ := os.ReadFile(filepath.Join(dir, key))
+		seen = append(seen, string(request.Op)+":"+string(content))
+	}
+	require.Equal(t, []string{"GetObject:", "PutObject:1 ", "DeleteObjects:"}, seen)
+}
+
+func TestKeysThatAreNoFilesAreSkipped(t *testing.T) {
+	image := Image{Objects: []Object{{Path: "b/../../x"}, {Path: "b//x"}, {Path: "b/a"}, {Path: "b/a/x"}, {Path: "b/dir/"}}}
+	dir := t.TempDir()
+	warnings, err := image.Extract(filepath.Join(dir, "out"))
+	require.NoError(t, err)
+	require.Len(t, warnings, 3)
+	require.NoFileExists(t, filepath.Join(dir, "x"))
+	require.FileExists(t, filepath.Join(dir, "out/b/a"))
+	require.DirExists(t, filepath.Join(dir, "out/b/dir"))
+}

@@ -1,0 +1,86 @@
+package s3
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/models/objectstore"
+)
+
+// epoch is what programs' clocks read at the world's time 0.
+var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func formatTime(t clock.Time, layout string) string {
+	return epoch.Add(time.Duration(t)).Format(layout)
+}
+
+func (x *exchange) encodeResponse(now clock.Time, r *objectstore.Response) (head []byte, body string) {
+	h := http.Header{"Date": {formatTime(now, http.TimeFormat)}, "X-Amz-Request-Id": {fmt.Sprintf("%016X", int64(now))}}
+	length := 0
+	switch {
+	case r.Status == http.StatusNotModified:
+		h.Set("Etag", r.ETag)
+	case r.OK() && (x.Op == "GetObject" || x.Op == "HeadObject"):
+		x.describeObject(h, r)
+		body, length = r.Body, r.Length
+	case r.OK() && (x.Op == "PutObject" || x.Op == "UploadPart"):
+		h.Set("Etag", r.ETag)
+		describeChecksum(h, r.Checksum)
+	case r.OK() && x.Op == "HeadBucket":
+		h.Set("X-Amz-Bucket-Region", region)
+	case x.Method != http.MethodHead:
+		h.Set("Content-Type", "application/xml")
+		body = x.encodeDocument(r)
+		length = len(body)
+	}
+	if r.Status != http.StatusNoContent && r.Status != http.StatusNotModified {
+		h.Set("Content-Length", strconv.Itoa(length))
+	}
+	if x.Close {
+		h.Set("Connection", "close")
+	}
+	var out bytes.Buffer
+	fmt.Fprintf(&out, "HTTP/1.1 %d %s\r\n", r.Status, http.StatusText(r.Status))
+	_ = h.Write(&out) // a buffer cannot fail
+	out.WriteString("\r\n")
+	return out.Bytes(), body
+}
+
+func (x *exchange) describeObject(h http.Header, r *objectstore.Response) {
+	h.Set("Etag", r.ETag)
+	h.Set("Last-Modified", formatTime(r.Modified, http.TimeFormat))
+	h.Set("Accept-Ranges", "bytes")
+	h.Set("Content-Type", "binary/octet-stream")
+	for _, m := range r.Metadata {
+		h.Set(m.Name, m.Value)
+	}
+	for _, name := range storedHeaders {
+		if value := x.Query.Get("response-" + strings.ToLower(name)); value != "" {
+			h.Set(name, value)
+		}
+	}
+	if x.Query.Has("partNumber") && len(r.Parts) > 0 {
+		h.Set("X-Amz-Mp-Parts-Count", strconv.Itoa(len(r.Parts)))
+	}
+	if r.Status == http.StatusPartialContent {
+		h.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", r.Offset, r.Offset+r.Length-1, r.Size))
+	}
+	if r.Length == r.Size && x.Header.Get(checksumPrefix+"Mode") == "ENABLED" {
+		describeChecksum(h, r.Checksum)
+	}
+}
+
+func describeChecksum(h http.Header, c objectstore.Checksum) {
+	if c.Algorithm == "" {
+		return
+	}
+	h.Set(checksumPrefix+c.Algorithm, c.Value)
+	if h.Set(checksumPrefix+"Type", "FULL_OBJECT"); c.Composite {
+		h.Set(checksumPrefix+"Type", "COMPOSITE")
+	}
+}
