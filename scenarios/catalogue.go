@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/scenarios/durable"
 	"github.com/seedbed-sim/seedbed/scenarios/dynamo"
 	"github.com/seedbed-sim/seedbed/scenarios/gossip"
+	"github.com/seedbed-sim/seedbed/scenarios/kafka"
 	"github.com/seedbed-sim/seedbed/scenarios/lease"
 	"github.com/seedbed-sim/seedbed/scenarios/objectlog"
 	"github.com/seedbed-sim/seedbed/scenarios/olep"
@@ -29,6 +30,6 @@ import (
 func Catalogue() *harness.Registry {
 	return harness.NewRegistry(slices.Concat(
 		arithmetic.Scenarios(), aurora.Scenarios(), commit.Scenarios(), consensus.Scenarios(), controller.Scenarios(), disk.Scenarios(), durable.Scenarios(), dynamo.Scenarios(), gossip.Scenarios(), lease.Scenarios(), olep.Scenarios(), overload.Scenarios(), raft.Scenarios(),
-		objectlog.Scenarios(), sharedlog.Scenarios(),
+		kafka.Scenarios(), objectlog.Scenarios(), sharedlog.Scenarios(),
 	)...)
 }

@@ -38,6 +38,7 @@ var rules = []rule{
 	{pkg: "clock", linted: true},
 	{pkg: "sim", ours: "clock internal/layout internal/protobuf", linted: true},
 	{pkg: "wal", ours: "sim clock", linted: true},
+	{pkg: "models/kafka", ours: "internal/kafka internal/collect sim"},
 	{pkg: "models/objectlog", ours: "models/objectstore sim", linted: true},
 	{pkg: "models/replicated", ours: "sim", linted: true},                                                   // what protocols of replicated logs share
 	{pkg: "models/siblings", ours: "sim clock", linted: true},                                               // what stores share that take writes anywhere
@@ -75,7 +76,7 @@ var rules = []rule{
 	{pkg: "internal/monitor", ours: "harness nemesis netsim sim"},
 	{pkg: "internal/logcheck", ours: "internal/monitor harness models/raft models/replicated checkers nemesis sim internal/collect"},
 	{pkg: "scenarios/internal/kit", ours: "harness nemesis netsim sim"},
-	{pkg: "scenarios/*", ours: "nemesis/objectfaults harness harness/group scenarios/internal/kit models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck internal/collect"},
+	{pkg: "scenarios/*", ours: "nemesis/objectfaults harness harness/group scenarios/internal/kit models/* checkers nemesis netsim disksim wal trace sim clock internal/monitor internal/logcheck internal/collect internal/kafka internal/workload"},
 	{pkg: "scenarios", ours: "harness scenarios/*"},
 
 	{pkg: "live", ours: "sim clock"}, // the real world, for any model

@@ -36,6 +36,9 @@ type Broker struct {
 	finishing                         bool
 
 	metadataHeldUntil time.Duration // by sim.Buggify
+
+	arenas  arenas
+	scratch codec
 }
 
 var tickTimer = sim.Timer{Name: "tick"}
@@ -96,7 +99,7 @@ func (b *Broker) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 	case *ReplicaData:
 		b.receiveReplicaData(b.peer(from), m)
 	case *Call:
-		b.serve(m.Request, func(r Response) { b.send(from, &Reply{m.ID, r}) })
+		m.Request.serve(b, func(r Response) { b.send(from, b.arenas.replies.copyOne(Reply{m.ID, r})) })
 	case *Reply:
 		b.receiveReply(m.ID, m.Response)
 	case *Command:

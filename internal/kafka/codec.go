@@ -19,8 +19,16 @@ func encode(fields func(*codec)) []byte {
 	return c.out
 }
 
-func decode(data string, fields func(*codec)) {
-	fields(&codec{decoding: true, in: replicated.FieldsOf(data)})
+// encodeString is encode with a codec that is reused, like decodeString.
+func (c *codec) encodeString(fields func(*codec)) string {
+	c.decoding, c.out = false, c.out[:0]
+	fields(c)
+	return string(c.out)
+}
+
+func (c *codec) decodeString(data string, fields func(*codec)) {
+	c.decoding, c.in = true, replicated.FieldsOf(data)
+	fields(c)
 }
 
 func codeInt[T ~int | ~int16 | ~int32 | ~int64 | ~uint8](c *codec, v *T) {

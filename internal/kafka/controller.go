@@ -75,7 +75,7 @@ func newController(b *Broker) controller {
 
 func (b *Broker) applyCommand(_ sim.Env, e raft.Entry) {
 	var m Command
-	decode(e.Cmd, m.code)
+	b.scratch.decodeString(e.Cmd, m.code)
 	b.image.emit = nil
 	if b.controller.quorum.Leads() {
 		b.image.emit = b.emit
@@ -103,7 +103,7 @@ func (b *Broker) propose(m *Command) {
 	if !b.activateController() {
 		return
 	}
-	c, encoded := &b.controller, string(encode(m.code))
+	c, encoded := &b.controller, b.scratch.encodeString(m.code)
 	if !slices.Contains(c.proposed, encoded) {
 		c.proposed = append(c.proposed, encoded)
 		_, _, _ = c.quorum.Propose(b.env, encoded) // a leader fails only by halting, which finish notices
@@ -151,7 +151,7 @@ func (b *Broker) checkBrokerSessions(now time.Duration) {
 }
 
 func (b *Broker) register() {
-	if b.image.broker(b.id).epoch < b.epoch {
+	if b.controller.quorum.Leader() != sim.Nobody && b.image.broker(b.id).epoch < b.epoch {
 		b.submit(&Command{kind: registerBroker, broker: b.id, brokerEpoch: b.epoch, clean: b.config.Flush})
 	}
 }

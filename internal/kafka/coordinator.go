@@ -72,7 +72,7 @@ func decodeRecords[T any](b *Batch, recordType string, fields func(*T, *codec)) 
 	for i := range b.Records {
 		if r := &b.Records[i]; string(r.Key) == recordType {
 			v := new(T)
-			decode(string(r.Value), func(c *codec) { fields(v, c) })
+			new(codec).decodeString(string(r.Value), func(c *codec) { fields(v, c) })
 			values = append(values, v)
 		}
 	}

@@ -77,9 +77,9 @@ func (m *ReplicaFetch) String() string {
 func (m *ReplicaData) String() string {
 	return "ReplicaData{" + collect.Join(m.parts, "; ", func(p replicaPart) string {
 		if p.diverged {
-			return fmt.Sprintf("partition %d diverges: epoch %d ends at %d", p.partition, p.common.epoch, p.common.offset)
+			return fmt.Sprintf("partition %d diverges: epoch %d ends at %d", p.at.partition, p.common.epoch, p.common.offset)
 		}
-		return fmt.Sprintf("partition %d: %s, HWM %d", p.partition, DescribeBatches(p.batches), p.highWatermark)
+		return fmt.Sprintf("partition %d: %s, HWM %d", p.at.partition, DescribeBatches(p.batches), p.highWatermark)
 	}) + "}"
 }
 

@@ -72,7 +72,9 @@ func (l *leader) visibleEnd(readCommitted bool) int64 {
 
 func (l *leader) readForConsumer(offset int64, readCommitted bool, room int, atLeastOne bool) (f Fetched, size int) {
 	f = Fetched{HighWatermark: l.highWatermark, LastStable: l.lastStable(), LogStart: l.start}
-	for _, batch := range l.between(offset, l.visibleEnd(readCommitted)) {
+	visible := l.between(offset, l.visibleEnd(readCommitted))
+	f.Batches = slices.Grow(f.Batches, len(visible))
+	for _, batch := range visible {
 		if batch = l.cleaner.view(batch); batch == nil {
 			continue
 		}

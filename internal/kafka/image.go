@@ -174,7 +174,11 @@ func (im *image) publish(p *partition) {
 }
 
 func without(list []sim.NodeID, ids ...sim.NodeID) []sim.NodeID {
-	return slices.DeleteFunc(slices.Clone(list), func(id sim.NodeID) bool { return slices.Contains(ids, id) })
+	listed := func(id sim.NodeID) bool { return slices.Contains(ids, id) }
+	if !slices.ContainsFunc(list, listed) {
+		return list
+	}
+	return slices.DeleteFunc(slices.Clone(list), listed)
 }
 
 func union(list []sim.NodeID, ids ...sim.NodeID) []sim.NodeID {

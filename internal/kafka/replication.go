@@ -19,6 +19,8 @@ type position struct {
 	partition   int
 	leaderEpoch int32
 	last        logEnd
+
+	start, highWatermark int64 // so that the leader can omit a partition without news
 }
 
 // ReplicaData answers a ReplicaFetch when there is something to append or truncate, or else after a tick or two.
@@ -28,7 +30,7 @@ type ReplicaData struct {
 }
 
 type replicaPart struct {
-	position             // that was requested
+	at                   *position // that was requested
 	diverged             bool
 	common               logEnd // if diverged: where the follower's last epoch, or the one before, ends on the leader
 	batches              []*Batch
@@ -64,7 +66,8 @@ func (b *Broker) refreshPeer(p *peer) {
 	if p.id == b.id {
 		return
 	}
-	if p.sent == nil || !slices.Equal(p.sent.positions, b.appendPositions(nil, p.id)) {
+	var scratch [8]position
+	if p.sent == nil || !slices.Equal(p.sent.positions, b.appendPositions(scratch[:0], p.id)) {
 		b.sendReplicaFetch(p)
 	}
 	if p.parked {
@@ -72,7 +75,9 @@ func (b *Broker) refreshPeer(p *peer) {
 	}
 }
 
-func (r *replica) position() position { return position{r.number, r.state.LeaderEpoch, r.last()} }
+func (r *replica) position() position {
+	return position{r.number, r.state.LeaderEpoch, r.last(), r.start, r.highWatermark}
+}
 
 func (b *Broker) appendPositions(positions []position, leader sim.NodeID) []position {
 	for _, r := range b.replicas {
@@ -90,11 +95,11 @@ func (b *Broker) sendReplicaFetch(p *peer) {
 		p.sent = nil
 		return
 	}
-	m := &ReplicaFetch{brokerEpoch: b.epoch, sequence: b.nextID()}
+	m := b.arenas.fetches.copyOne(ReplicaFetch{brokerEpoch: b.epoch, sequence: b.nextID()})
 	if p.sent != nil && slices.Equal(p.sent.positions, positions) {
 		m.positions = p.sent.positions
 	} else {
-		m.positions = append(m.positions, positions...)
+		m.positions = b.arenas.positions.copyAll(positions...)
 	}
 	p.sent, p.retryAt = m, b.env.Elapsed()+5*b.config.Tick/2
 	b.send(p.id, m)
@@ -143,36 +148,36 @@ func (b *Broker) answerReplicaFetch(p *peer, expired bool) {
 	if !p.parked || !expired && !slices.ContainsFunc(p.received.positions, b.hasDataFor) {
 		return
 	}
-	m := &ReplicaData{p.received.sequence, make([]replicaPart, 0, len(p.received.positions))}
-	for _, at := range p.received.positions {
-		if l := b.leaderFor(at); l != nil {
-			m.parts = append(m.parts, l.readForFollower(at))
+	m := b.arenas.data.copyOne(ReplicaData{sequence: p.received.sequence})
+	for i, at := range p.received.positions {
+		if l := b.leaderFor(at); l != nil && (at.highWatermark < l.highWatermark || at.start < l.start || b.hasDataFor(at)) {
+			m.parts = append(m.parts, l.readForFollower(&p.received.positions[i]))
 		}
 	}
 	p.parked = false
 	b.send(p.id, m)
 }
 
-func (l *leader) readForFollower(at position) replicaPart {
+func (l *leader) readForFollower(at *position) replicaPart {
 	if l.divergesFrom(at.last) {
-		return replicaPart{position: at, diverged: true, common: l.endOfEpoch(at.last.epoch)}
+		return replicaPart{at: at, diverged: true, common: l.endOfEpoch(at.last.epoch)}
 	}
 	batches := l.between(at.last.offset, l.end())
 	if len(batches) > 1 && sim.Buggify(l.broker.env, "kafka: a follower gets one batch at a time") {
 		batches = batches[:1]
 	}
 	batches = batches[:min(len(batches), maxFetchedBatches)]
-	return replicaPart{position: at, batches: batches, start: l.start, highWatermark: l.highWatermark}
+	return replicaPart{at: at, batches: batches, start: l.start, highWatermark: l.highWatermark}
 }
 
 // receiveReplicaData accepts any response that fits the log, however late: a leader only appends within its epoch.
 func (b *Broker) receiveReplicaData(p *peer, m *ReplicaData) {
 	fetchAgain := p.sent != nil && p.sent.sequence == m.sequence
 	for i := range m.parts {
-		part := &m.parts[i]
-		if r := b.replica(part.partition); r.hosted && r.position() == part.position {
+		part, at := &m.parts[i], m.parts[i].at
+		if r := b.replica(at.partition); r.hosted && r.state.LeaderEpoch == at.leaderEpoch && r.last() == at.last {
 			b.applyPart(r, part)
-			fetchAgain = fetchAgain || r.last() != part.last
+			fetchAgain = fetchAgain || r.last() != at.last
 		}
 	}
 	if fetchAgain {

@@ -34,7 +34,7 @@ func (b *Broker) replayEntry(f *replicated.Fields) error {
 		b.epoch++
 	case batchEntry:
 		batch := new(Batch)
-		decode(f.Rest(), batch.code)
+		b.scratch.decodeString(f.Rest(), batch.code)
 		r.batches = append(r.batches, batch)
 	case truncationEntry:
 		r.truncate(int64(f.Uint()))
@@ -53,7 +53,7 @@ func (b *Broker) syncJournal() {
 // appendBatches writes to the page cache, and to the disk only with Config.Flush.
 func (b *Broker) appendBatches(r *replica, batches ...*Batch) {
 	for _, batch := range batches {
-		b.journal.Write(string(encode(batch.code)), batchEntry, uint64(r.number))
+		b.journal.Write(b.scratch.encodeString(batch.code), batchEntry, uint64(r.number))
 	}
 	if b.config.Flush || b.journal.Err() != nil {
 		b.syncJournal()

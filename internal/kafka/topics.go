@@ -8,7 +8,7 @@ import (
 )
 
 func (q *MetadataRequest) serve(b *Broker, reply func(Response)) {
-	response := &MetadataResponse{Controller: b.id}
+	response := &MetadataResponse{Controller: b.id, Brokers: make([]sim.NodeID, 0, len(b.peers))}
 	for i, id := range b.config.Brokers {
 		if id == b.id || !b.image.brokers[i].fenced {
 			response.Brokers = append(response.Brokers, id)
