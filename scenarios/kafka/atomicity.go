@@ -50,7 +50,8 @@ func (c *txnChecker) requestCommit(value string) {
 func (c *txnChecker) checkCommitted(value string) {
 	t := c.transactions[value]
 	c.atomic.Check(t.visible == recordsPerTransaction, func() string {
-		return fmt.Sprintf("the commit of %s succeeded, but %d of its %d records are committed", value, t.visible, recordsPerTransaction)
+		return fmt.Sprintf("the commit of %s succeeded, but %d of its %d records are committed",
+			value, t.visible, recordsPerTransaction)
 	})
 }
 
@@ -65,9 +66,11 @@ func (c *txnChecker) checkVisible(_ *sim.Step, p kafka.Partition, b *core.Batch)
 		t.visible++
 		c.atomic.Check(t.commitRequested && t.aborted == 0, func() string {
 			if t.commitRequested {
-				return fmt.Sprintf("%s is committed as %s, but %d of its records were aborted", r.Value, nameRecord(p, offset), t.aborted)
+				return fmt.Sprintf("%s is committed as %s, but %d of its records were aborted",
+					r.Value, nameRecord(p, offset), t.aborted)
 			}
-			return fmt.Sprintf("%s is committed as %s, but its producer has not asked to commit it", r.Value, nameRecord(p, offset))
+			return fmt.Sprintf("%s is committed as %s, but its producer has not asked to commit it",
+				r.Value, nameRecord(p, offset))
 		})
 	}
 }
@@ -77,7 +80,8 @@ func (c *txnChecker) checkAborted(_ *sim.Step, p kafka.Partition, b *core.Batch)
 	t := collect.Entry(c.transactions, value)
 	t.aborted += len(b.Records)
 	c.atomic.Check(t.visible == 0, func() string {
-		return fmt.Sprintf("%s is aborted as %s, but %d of its records are committed", value, nameRecord(p, b.Offset), t.visible)
+		return fmt.Sprintf("%s is aborted as %s, but %d of its records are committed",
+			value, nameRecord(p, b.Offset), t.visible)
 	})
 }
 
@@ -102,7 +106,8 @@ func (c *txnChecker) checkScan(p kafka.Partition, got []kafka.Record, end int64)
 		}
 	}
 	if len(got) > 0 {
-		c.isolated.Violatef("a scan returns %s, %s, whose transaction is not committed", got[0].Value, nameRecord(p, got[0].Offset))
+		c.isolated.Violatef("a scan returns %s, %s, whose transaction is not committed",
+			got[0].Value, nameRecord(p, got[0].Offset))
 		return
 	}
 	c.isolated.HoldFor(count)

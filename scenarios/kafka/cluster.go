@@ -83,7 +83,8 @@ func checkPlan(p nemesis.Plan) error {
 	for i, op := range p.Ops {
 		if op.Kind == "append" || slices.Contains(transactionKinds, op.Kind) {
 			if used[op.Value] {
-				return fmt.Errorf("ops[%d].value: %q is empty or already used; use a unique value such as v17", i, op.Value)
+				return fmt.Errorf("ops[%d].value: %q is empty or already used; use a unique value such as v17",
+					i, op.Value)
 			}
 			used[op.Value] = true
 		}

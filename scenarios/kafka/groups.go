@@ -81,7 +81,8 @@ func startGroup(c *cluster, transactional bool) {
 			return uint64(g.committed[0] + g.committed[1]), g.producing == 0 && g.committed == ends()
 		},
 		Waiting: func() string {
-			return fmt.Sprintf("the committed offsets are %v of %v, and %d clients cannot append", g.committed, ends(), g.producing)
+			return fmt.Sprintf("the committed offsets are %v of %v, and %d clients cannot append",
+				g.committed, ends(), g.producing)
 		},
 	})
 }
@@ -92,7 +93,8 @@ func (g *groupChecker) checkAssignment(client int, c *kafka.Consumer) {
 		key := ownership{generation, p.Index}
 		if owner := g.owners[key]; owner != client {
 			g.exclusive.Check(owner == 0, func() string {
-				return fmt.Sprintf("c%d and c%d both consume %v in generation %d of group workers", owner, client, p, generation)
+				return fmt.Sprintf("c%d and c%d both consume %v in generation %d of group workers",
+					owner, client, p, generation)
 			})
 		}
 		g.owners[key] = client
@@ -102,10 +104,12 @@ func (g *groupChecker) checkAssignment(client int, c *kafka.Consumer) {
 func (g *groupChecker) checkOffset(_ *sim.Step, group string, o core.GroupOffset) {
 	i, generation := o.Partition.Index, kit.Number(o.Metadata)
 	g.fenced.Check(generation >= g.generations[i], func() string {
-		return fmt.Sprintf("generation %d of group %s commits for %v after generation %d", generation, group, o.Partition, g.generations[i])
+		return fmt.Sprintf("generation %d of group %s commits for %v after generation %d",
+			generation, group, o.Partition, g.generations[i])
 	})
 	g.covered.Check(o.Offset <= g.processed[i], func() string {
-		return fmt.Sprintf("group %s commits offset %d without processing %s", group, o.Offset, nameRecord(o.Partition, g.processed[i]))
+		return fmt.Sprintf("group %s commits offset %d without processing %s",
+			group, o.Offset, nameRecord(o.Partition, g.processed[i]))
 	})
 	g.generations[i], g.committed[i] = generation, max(g.committed[i], o.Offset)
 }
@@ -117,7 +121,8 @@ func (g *groupChecker) checkOutput(_ *sim.Step, p kafka.Partition, b *core.Batch
 	for _, r := range b.Records {
 		i, offset := kit.Number(string(r.Key)), int64(kit.Number(string(r.Value)))
 		g.exactlyOnce.Check(offset == g.processed[i], func() string {
-			return fmt.Sprintf("group workers outputs %s, but offset %d is next", nameRecord(events[i], offset), g.processed[i])
+			return fmt.Sprintf("group workers outputs %s, but offset %d is next",
+				nameRecord(events[i], offset), g.processed[i])
 		})
 		g.processed[i]++
 	}
@@ -188,7 +193,8 @@ func (w *worker) consume() {
 	if len(records) == 0 {
 		return
 	}
-	call := w.proc.Op(operation{"process", fmt.Sprintf("%d of %v from %d", len(records), records[0].Partition, records[0].Offset)})
+	call := w.proc.Op(operation{"process", fmt.Sprintf("%d of %v from %d",
+		len(records), records[0].Partition, records[0].Offset)})
 	if w.group.exactlyOnce != nil {
 		err = w.transform(records)
 	} else {

@@ -184,7 +184,8 @@ func watchRetention(c *cluster) {
 	sim.On(c.run.World, func(s *sim.Step, f core.LogStartAdvanced) {
 		kept := c.ledger.End(f.Partition) - f.Start
 		bounded.Check(kept >= int64(c.topic.RetentionRecords), func() string {
-			return fmt.Sprintf("%v keeps %d records of partition %v, not %d", s.Node, kept, f.Partition, c.topic.RetentionRecords)
+			return fmt.Sprintf("%v keeps %d records of partition %v, not %d",
+				s.Node, kept, f.Partition, c.topic.RetentionRecords)
 		})
 	})
 }

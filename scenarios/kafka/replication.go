@@ -143,7 +143,8 @@ func (c *replicationChecker) checkCommit(s *sim.Step, f core.HighWatermarkAdvanc
 	c.checkCandidates(p)
 	for _, id := range f.ISR {
 		c.epochsFence.Check(p.epochs[id] >= f.Epoch, func() string {
-			return fmt.Sprintf("%v counts %v, which is still in epoch %d, for %s", s.Node, id, p.epochs[id], p.describeCommit())
+			return fmt.Sprintf("%v counts %v, which is still in epoch %d, for %s",
+				s.Node, id, p.epochs[id], p.describeCommit())
 		})
 	}
 }
@@ -154,7 +155,8 @@ func (c *replicationChecker) checkSequence(p *partitionMirror, b *core.Batch) {
 	}
 	want := p.sequences[b.Producer]
 	c.inSequence.Check(b.Sequence == want, func() string {
-		return fmt.Sprintf("%s has sequence number %d of %v, but %d is next", nameRecord(p.name, b.Offset), b.Sequence, b.Producer, want)
+		return fmt.Sprintf("%s has sequence number %d of %v, but %d is next",
+			nameRecord(p.name, b.Offset), b.Sequence, b.Producer, want)
 	})
 	p.sequences[b.Producer] = want + b.Count
 }

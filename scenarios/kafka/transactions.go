@@ -45,7 +45,9 @@ func useTransactions(d design, s *harness.Scenario) func(*cluster) {
 func delayRequestsOnly(s *harness.Scenario) {
 	space, link := &s.Space, &s.Space.ClientLinks[0]
 	s.Facts, space.Facts, space.Roles, space.Faults, space.Swarm, space.Buggify = nil, nil, nil, nil, false, false
-	space.OpKinds = slices.DeleteFunc(space.OpKinds, func(k nemesis.OpKind) bool { return k.Kind != "transact" && k.Kind != "scan" })
+	space.OpKinds = slices.DeleteFunc(space.OpKinds, func(k nemesis.OpKind) bool {
+		return k.Kind != "transact" && k.Kind != "scan"
+	})
 	space.Ops, link.Min = nemesis.Range[int]{Min: 150, Max: 200}, link.Max
 }
 
@@ -57,7 +59,8 @@ func startTransactions(c *cluster) {
 	var committed, scanned uint64 // clients in the final phase
 	idle := r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) {
 		t := &transactor{
-			cluster: c, proc: p, number: number, client: kafka.NewClient(p, r.Servers()), checker: checker, countFenced: countFenced,
+			cluster: c, proc: p, number: number, client: kafka.NewClient(p, r.Servers()),
+			checker: checker, countFenced: countFenced,
 		}
 		t.runPlan(ops)
 		committed++
@@ -71,7 +74,8 @@ func startTransactions(c *cluster) {
 			if p, b := c.ledger.Undecided(); b != nil {
 				return fmt.Sprintf("the transaction of %s never ends", nameRecord(p, b.Offset))
 			}
-			return fmt.Sprintf("of %d clients, %d have committed and %d have read everything", r.Plan.Clients, committed, scanned)
+			return fmt.Sprintf("of %d clients, %d have committed and %d have read everything",
+				r.Plan.Clients, committed, scanned)
 		},
 	})
 }
@@ -99,7 +103,8 @@ func (t *transactor) runPlan(ops []nemesis.Op) {
 		}
 	}
 	t.proc.Sleep(r.Plan.Duration - t.proc.Elapsed())
-	for try := 1; !t.transact(nemesis.Op{Kind: "transact", Key: "final", Value: fmt.Sprintf("c%d-%d", t.number, try)}); try++ {
+	for try := 1; !t.transact(nemesis.Op{Kind: "transact", Key: "final", Value: fmt.Sprintf("c%d-%d",
+		t.number, try)}); try++ {
 		t.proc.Sleep(tick)
 	}
 }
@@ -156,7 +161,8 @@ func (t *transactor) write(producer *kafka.Producer, op nemesis.Op) error {
 	}
 	t.proc.Sleep(kit.Millis(op.Arg))
 	if c := t.client; op.Kind == "cancel" {
-		defer func(timeout, retryFor time.Duration) { c.RequestTimeout, c.RetryFor = timeout, retryFor }(c.RequestTimeout, c.RetryFor)
+		timeout, retryFor := c.RequestTimeout, c.RetryFor
+		defer func() { c.RequestTimeout, c.RetryFor = timeout, retryFor }()
 		c.RequestTimeout, c.RetryFor = tick/2, 0
 	}
 	_, err := producer.Send(events[1-first.Index], record)
