@@ -24,7 +24,7 @@ longest += Catalogue CatalogueFaultsAreUniform WordsAreAboutFacts MessagesAreNot
 # that drive a browser,
 longest += FailureInBrowser HostilePairIsText HostileContentIsText OnePage DarkAndPrint PageReadsAsGo StepsThatAreAskedFor ServedWindows
 # and that build many programs, such as the commands in the docs:
-longest += ConsoleBlocks MutantsOfAnotherModule CodeCoverageOfAModel Outside StoriesOfFoundBugs
+longest += ConsoleBlocks ExploreFindsRaftMutants MutantsOfAnotherModule CodeCoverageOfAModel Outside StoriesOfFoundBugs
 LONGEST := Test($(shell tr ' ' '|' <<<'$(longest)'))
 
 # test runs all tests but the longest and those of compat; long runs the longest. A higher GOGC saves a third of their time. Some

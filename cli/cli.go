@@ -13,7 +13,7 @@
 //	     or a demonstration never showed its anomaly
 //	2    nothing can be said: wrong usage, a file that cannot be read or written, a run that hangs
 //	3    a determinism failure: one plan gave different runs, so that no verdict means anything
-//	4    verify saw no failure, but cannot tell whether the bug is fixed
+//	4    verify saw no failure, but cannot tell whether the bug is fixed; or an exhaustive search is incomplete
 //	130  a sweep was interrupted, and had found nothing until then
 //
 // Note that "go run" turns each of them but 0 into 1: build the command where the code matters.
@@ -146,6 +146,7 @@ it found a failure.`),
 	c.SetHelpCommand(a.helpCommand())
 	c.AddCommand(a.listCommand(), a.planCommand(), a.runCommand(), a.sweepCommand(), a.mergeCommand(), a.shrinkCommand(), a.verifyCommand(), a.mutantsCommand(), a.traceCommand(), a.stateCommand(), a.checkCommand(), a.exportCommand(), a.explainCommand(), a.diffCommand(), a.viewCommand())
 	c.AddCommand(a.logsCommand(), a.filesCommand(), a.objectsCommand(), a.bugreportCommand())
+	c.AddCommand(a.crashesCommand(), a.exploreCommand())
 	if len(a.studies) > 0 {
 		c.AddCommand(a.studyCommand())
 	}
@@ -171,7 +172,7 @@ it found a failure.`),
 // tasks groups commands in the help. It also names commands that only some programs have.
 var tasks = []struct{ title, commands string }{
 	{"Get started", "init list try build"},
-	{"Find bugs", "sweep test check"},
+	{"Find bugs", "sweep test crashes explore check"},
 	{"Debug a failure", "run shrink verify explain bugreport logs stacks files diff plan trace view state export"},
 	{"Use many machines", "campaign worker merge"},
 	{"Measure", "mutants study"},

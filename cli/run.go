@@ -226,13 +226,17 @@ func (r *runner) run() error {
 			return err
 		}
 	}
+	r.escalateForVerdict()
+	return nil
+}
+
+func (r *runner) escalateForVerdict() {
 	switch {
 	case r.failure != nil && r.failure.Divergence != nil:
 		r.escalate(exitNondeterministic)
 	case !r.result.Expected:
 		r.escalate(exitViolated)
 	}
-	return nil
 }
 
 // writePages writes the page of the run, and that of its history, if there is one.

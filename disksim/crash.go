@@ -31,7 +31,7 @@ func (d *Disk) Crash(departed uint64) {
 		ino.repairExtents()
 		ino.dirty = false
 	}
-	d.nextCrash, d.tidied = 0, 0
+	d.nextCrash, d.nextLoss, d.tidied = 0, nil, 0
 	clear(d.dirty)
 	clear(d.journal)
 	d.dirty, d.journal, d.used = d.dirty[:0], d.journal[:0], 0
@@ -73,6 +73,9 @@ func (d *Disk) decide() {
 	}
 	lo, hi := d.span()
 	c.cut = lo + sim.Scale(draws.At(2), hi-lo+2) // in [lo, hi+1]: nothing, or everything, is possible
+	if d.nextLoss != nil {
+		d.applyLoss(&c, *d.nextLoss)
+	}
 
 	if d.decidesByDirectory() {
 		d.decideByDirectory(&c)
@@ -150,10 +153,16 @@ type crash struct {
 	orderLost bool // an ordered change was lost, and so are all after it
 
 	watcher *watcher // may be nil
+	script  *script  // nil: the outcome is drawn
 }
 
 // coin is a fair one for each mutation.
-func (c *crash) coin(seq uint64) bool { return c.coins.At(seq)>>63 == 1 }
+func (c *crash) coin(seq uint64) bool {
+	if c.script != nil {
+		return !c.script.lost[seq]
+	}
+	return c.coins.At(seq)>>63 == 1
+}
 
 // keeps decides on a change of the directory, as far as it depends on no other.
 func (c *crash) keeps(ch *change) bool {
@@ -168,7 +177,7 @@ func (c *crash) keeps(ch *change) bool {
 	case Prefix:
 		return ch.seq < c.cut
 	}
-	if ch.ordered {
+	if ch.ordered && c.script == nil {
 		return ch.seq < c.cut
 	}
 	return c.coin(ch.seq)
@@ -341,7 +350,7 @@ func (s *settling) byUnit(unit int64) {
 		s.torn = s.torn || piece != nil && some && !whole || piece != nil && sized && !some
 	})
 	s.lost = int64(len(s.written)) - survived
-	if s.draws.At(1)>>63 == 1 {
+	if s.keepsRecordedSize() {
 		s.resize(metadata)
 	} else {
 		s.resize(follows)
@@ -354,6 +363,9 @@ func (s *settling) byUnit(unit int64) {
 // moment draws when the k-th part of the file reached the medium for the last time: mutations below it did. A quarter of
 // the parts have all of them, a quarter none.
 func (s *settling) moment(k uint64) uint64 {
+	if s.script != nil {
+		return s.script.moment(place{s.inode, k})
+	}
 	lo, hi := s.log[0].seq, s.log[len(s.log)-1].seq
 	draw := s.draws.At(k)
 	switch draw >> 62 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/control"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -39,6 +40,8 @@ type Disk struct {
 	nextCrash    Mode     // 0: drawn from config
 	removed      []*inode // whose blocks new files get, oldest first; only if config.Stale
 	stats        Stats
+
+	nextLoss *control.Loss // replaces the draws of the next crash; usually nil
 
 	unix *unixDisk // nil until it is mounted
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/collect"
+	_ "github.com/seedbed-sim/seedbed/internal/scripted" // every front end replays the plans of exhaustive searches
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/trace"

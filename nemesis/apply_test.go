@@ -292,6 +292,9 @@ func TestPrintedPlanReplaysToTheSameHash(t *testing.T) {
 // Every fault of a plan, and its healing, is one step, moot or not.
 func TestEveryKindTellsItsSteps(t *testing.T) {
 	for _, k := range kinds {
+		if k.Scripted {
+			continue
+		}
 		steps := 0
 		for seed := range uint64(8) {
 			space := faultSpace(k.Name, 1)

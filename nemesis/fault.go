@@ -48,6 +48,9 @@ type Kind[F Fault] struct {
 	Brief FaultKind
 	// Late has the kind drawn after all others. So a space that gets it keeps the rest of the plans of its seeds.
 	Late bool
+	// Scripted says that a search writes such faults into plans, within what the space tolerates. They are never drawn, so
+	// the kind needs no Draw, and FaultNames omits it.
+	Scripted bool
 	// StrikesDown says that the fault strikes nodes that are down, too. Others are moot there.
 	StrikesDown bool
 	// FindsNodes says that the fault names no nodes, and that its Strike passes over those that Scene.Exempts.

@@ -41,7 +41,7 @@ func register[F Fault](k Kind[F]) {
 		refuse("the name must be in snake case, such as clock_jump")
 	case of.Kind() != reflect.Struct:
 		refuse("%v is not a struct", of)
-	case k.Fields == nil || k.Draw == nil || k.Strike == nil:
+	case k.Fields == nil || k.Draw == nil && !k.Scripted || k.Strike == nil:
 		refuse("it lacks Fields, Draw or Strike")
 	case (k.Crashes != nil || k.Pauses) && !of.Implements(reflect.TypeFor[aimed]()):
 		refuse("a fault that crashes or pauses a node must embed a Target")
@@ -68,7 +68,7 @@ func register[F Fault](k Kind[F]) {
 func (k Kind[F]) eraseType() Kind[Fault] {
 	erased := Kind[Fault]{
 		Name: k.Name, Nodes: max(k.Nodes, 1), FindsNodes: k.FindsNodes, Usual: k.Usual, Brief: k.Brief, Late: k.Late,
-		StrikesDown: k.StrikesDown, Pauses: k.Pauses, Story: k.Story,
+		Scripted: k.Scripted, StrikesDown: k.StrikesDown, Pauses: k.Pauses, Story: k.Story,
 		Fields: func(f *Fault, c *Codec) {
 			own, _ := (*f).(F) // nil while it is read
 			if k.Fields(&own, c); c.in != nil {
@@ -147,11 +147,13 @@ func TellingOf(text string) Telling {
 	return TellFault
 }
 
-// FaultNames lists the names of all kinds of faults, in order.
+// FaultNames lists the names of all kinds of faults that can be drawn, in order.
 func FaultNames() []string {
-	names := make([]string, len(kinds))
-	for i, k := range kinds {
-		names[i] = k.Name
+	names := make([]string, 0, len(kinds))
+	for _, k := range kinds {
+		if !k.Scripted {
+			names = append(names, k.Name)
+		}
 	}
 	return names
 }

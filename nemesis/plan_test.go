@@ -448,7 +448,7 @@ func anyPlan(t *rapid.T) Plan {
 				text.Draw(t, "kind"), text.Draw(t, "key"), text.Draw(t, "value"), text.Draw(t, "arg")})
 			continue
 		} else {
-			fit := slices.DeleteFunc(slices.Clone(kinds), func(k *kind) bool { return k.Nodes > p.Nodes })
+			fit := slices.DeleteFunc(slices.Clone(kinds), func(k *kind) bool { return k.Scripted || k.Nodes > p.Nodes })
 			k := rapid.SampledFrom(fit).Draw(t, "kind of fault")
 			e := Event{At: at, Fault: k.draw(&Drawing{dice: dice{t: t}, plan: &p}, k.Usual)}
 			if !k.instant() {

@@ -179,6 +179,7 @@ func (s Space) Beyond(p Plan) error {
 			continue
 		}
 		switch {
+		case kindOf(e.Fault).Scripted:
 		case !slices.Contains(s.Budget.Outside, name) && !slices.ContainsFunc(s.Faults, func(k FaultKind) bool { return k.Kind == name && k.MayLast }):
 			return fmt.Errorf("faults[%d]: %s is not tolerated", i, name)
 		case p.passing(e.Fault) != "":
@@ -239,7 +240,7 @@ func (s Space) check() error {
 		return errors.New("a budget needs both a quorum and the fault kinds allowed outside the core, or neither")
 	}
 	for _, name := range s.Budget.Outside {
-		if k := kindNamed(name); k == nil || k.Harms == nil {
+		if k := kindNamed(name); k == nil || k.Harms == nil || k.Scripted {
 			return fmt.Errorf("no fault %q can last forever", name)
 		}
 	}
@@ -281,7 +282,7 @@ func (s Space) check() error {
 	}
 	for _, k := range s.Faults {
 		kind := kindNamed(k.Kind)
-		if kind == nil {
+		if kind == nil || kind.Scripted {
 			return fmt.Errorf("unknown fault %q", k.Kind)
 		}
 		if err := k.of(kind).check(kind.instant()); err != nil {

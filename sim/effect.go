@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/control"
 )
 
 // effect is one thing a handler does to the world, on its way out.
@@ -83,9 +84,13 @@ func (n *incarnation) perform(e *effect) {
 		c := e.payload.(*completion)
 		w.returned(n, c.op, e.outcome, c.output)
 	case effectWrite:
-		n.departed++
+		if !w.crashesBefore(n, control.Write) {
+			n.departed++
+		}
 	case effectSync:
-		w.synced(n, e.token, e.payload)
+		if !w.crashesBefore(n, control.Sync) {
+			w.synced(n, e.token, e.payload)
+		}
 	case effectStartSync:
 		n.startSync(e.payload.(*background))
 	case effectTimer:
@@ -194,6 +199,9 @@ func (p *port) Write(data []byte) bool {
 		n.w.detail.wrote(data)
 	}
 	if !n.waits() {
+		if n.w.crashesBefore(n, control.Write) {
+			return false
+		}
 		n.departed++
 		return true
 	}
@@ -212,11 +220,15 @@ func (p *port) Sync(latency time.Duration, token uint64, err error) bool {
 		}
 	}
 	n.delay(latency)
+	if c := n.w.control; c != nil && c.queuesSyncs {
+		n.guard |= guardBusy
+	}
 	n.leave(&effect{kind: effectSync, token: token, payload: errorPayload(err)})
 	if n.guard&guardTraps != 0 {
 		n.springAfterSync()
+		return true
 	}
-	return true
+	return n.guard&guardDown == 0 // it may have crashed at the sync's crash point
 }
 
 // errorPayload keeps a nil error a nil payload.
@@ -249,7 +261,7 @@ type background struct {
 func (n *incarnation) startSync(s *background) {
 	w := n.w
 	w.event(n, w.now.Add(s.latency), func() {
-		if n.guard&guardDown != 0 {
+		if n.guard&guardDown != 0 || w.crashesBefore(n, control.Sync) {
 			return
 		}
 		w.running, w.handler = n, s.cause

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/control"
 )
 
 // incarnation is one life of a node between boot and crash: the Env its
@@ -290,6 +291,9 @@ func (n *incarnation) Logf(format string, args ...any) {
 
 // fact is the step of a fact that departs.
 func (w *World) fact(n *incarnation, fact Fact) {
+	if w.crashesBefore(n, control.Fact) {
+		return
+	}
 	w.step(KindFact, n.id, Nobody, 0, n.lamport, fact, 0)
 	if w.watched {
 		w.detail.step(w, KindFact, n, fact)

@@ -441,8 +441,8 @@ func (q *queue) compare(a, b item) int {
 
 // rank is 0 for the world, and may be 0 for others: Nobody is less than anybody.
 func (q *queue) rank(it *item) uint64 {
-	if it.from == Nobody {
-		return 0
+	if it.from <= Nobody {
+		return uint64(it.from) // lastOrigin gets the highest rank
 	}
 	return Mix(q.ties ^ uint64(it.at)*0x9e3779b97f4a7c15 ^ uint64(it.from)<<32)
 }

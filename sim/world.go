@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/control"
 	"github.com/seedbed-sim/seedbed/internal/layout"
 )
 
@@ -22,6 +23,8 @@ type World struct {
 	entered bool // see enter
 	watched bool // steps are wanted in detail: observer, deep hash or copying
 	hosted  bool // it is a Host's: other nodes are elsewhere
+
+	control *controller // nil unless Control was called
 
 	queue   queue
 	nodes   []*incarnation // by NodeID: each node's last incarnation; nodes[0] runs world events
@@ -279,6 +282,9 @@ func (w *World) send(n *incarnation, to NodeID, msg Message) {
 	if (uint(to) >= uint(len(w.nodes)) || to == Nobody) && (!w.hosted || to <= Nobody) {
 		panic(fmt.Sprintf("sim: %s sends to %s: there is no such node", n.id, to))
 	}
+	if w.crashesBefore(n, control.Send) {
+		return
+	}
 	n.seq++
 	p := &w.packet
 	p.From, p.To, p.ID, p.Sent, p.Now, p.Msg = n.id, to, n.seq, w.now, w.now, msg
@@ -298,7 +304,11 @@ func (w *World) send(n *incarnation, to NodeID, msg Message) {
 		i := w.queue.pool.alloc()
 		e := w.queue.pool.at(i)
 		e.msg, e.lamport, e.source, e.to = msg, n.lamport, of, to
-		w.queue.push(item{w.now.Add(p.Fate.delays[c]), n.seq<<copyBits | uint64(c), i, n.id})
+		if it := (item{w.now.Add(p.Fate.delays[c]), n.seq<<copyBits | uint64(c), i, n.id}); w.control == nil {
+			w.queue.push(it)
+		} else {
+			w.control.routePacket(it)
+		}
 	}
 }
 

@@ -36,7 +36,8 @@ var rules = []rule{
 	{pkg: "internal/codecover"},
 	{pkg: "internal/packet", linted: true},
 	{pkg: "clock", linted: true},
-	{pkg: "sim", ours: "clock internal/layout internal/protobuf", linted: true},
+	{pkg: "internal/control", ours: "clock", linted: true},
+	{pkg: "sim", ours: "internal/control clock internal/layout internal/protobuf", linted: true},
 	{pkg: "wal", ours: "sim clock", linted: true},
 	{pkg: "models/kafka", ours: "internal/kafka internal/collect sim"},
 	{pkg: "models/objectlog", ours: "models/objectstore sim", linted: true},
@@ -47,12 +48,13 @@ var rules = []rule{
 	{pkg: "internal/preempt", ours: "sim", linted: true},
 	{pkg: "internal/interleave", ours: "internal/preempt sim", linted: true},
 	{pkg: "netsim", ours: "sim clock", linted: true},
-	{pkg: "disksim", ours: "sim clock internal/volume internal/fileop", linted: true},
+	{pkg: "disksim", ours: "internal/control sim clock internal/volume internal/fileop", linted: true},
 	{pkg: "internal/fileop", ours: "sim", linted: true},
 	{pkg: "internal/volume", ours: "sim internal/fileop", linted: true},
 	{pkg: "nemesis", ours: "internal/preempt netsim disksim sim clock internal/charset internal/layout", others: "pgregory.net/rapid", linted: true},
 	{pkg: "nemesis/objectfaults", ours: "models/objectstore nemesis sim", linted: true},
 	{pkg: "internal/s3route"},
+	{pkg: "internal/scripted", ours: "internal/control nemesis sim clock", linted: true},
 	{pkg: "internal/topic", ours: "sim internal/collect", linted: true},
 	{pkg: "checkers", ours: "sim clock internal/collect internal/topic", others: "github.com/anishathalye/porcupine", linted: true}, // never a model
 	{pkg: "internal/consistency", ours: "checkers sim internal/collect", linted: true},
@@ -66,9 +68,10 @@ var rules = []rule{
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "internal/wire harness checkers nemesis trace sim clock internal/schedule internal/chance"},
-	{pkg: "harness", ours: "internal/preempt internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
-	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                                           // and no protocol
-	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                                               // any replicated log, and no protocol
+	{pkg: "harness", ours: "internal/scripted internal/preempt internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
+	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                                                             // and no protocol
+	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                                                                 // any replicated log, and no protocol
+	{pkg: "internal/exhaust", ours: "internal/scripted internal/control internal/collect harness checkers nemesis netsim disksim sim clock"},
 	{pkg: "internal/logline"},
 	{pkg: "internal/runlog", ours: "harness checkers nemesis trace sim clock internal/fileop internal/logline"},
 	{pkg: "internal/diskimage", ours: "harness nemesis disksim sim internal/fileop internal/volume"},
@@ -122,7 +125,7 @@ var rules = []rule{
 	{pkg: "simtest", ours: "internal/story internal/verify harness report trace checkers nemesis netsim disksim sim clock internal/lint internal/seeds",
 		others: "pgregory.net/rapid"},
 	{pkg: "simtest/clustertest", ours: "simtest guest/world"},
-	{pkg: "cli", ours: "internal/bucketimage internal/codecover internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
+	{pkg: "cli", ours: "internal/exhaust internal/scripted internal/bucketimage internal/codecover internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
 	{pkg: "internal/commands", ours: "internal/preempt cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},

@@ -1,0 +1,259 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"runtime/debug"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/exhaust"
+	"github.com/seedbed-sim/seedbed/nemesis"
+)
+
+// exhaustive is what the commands crashes and explore share: the choice of a plan, limits, and the report.
+type exhaustive struct {
+	runner
+	noun string // what is tried: "state" or "schedule"
+
+	which               *choice
+	ops, limit, workers *option[int]
+	start, spent        *option[time.Duration]
+	findings            *option[string]
+	asJSON              *option[bool]
+}
+
+const exhaustiveExitCodes = `Exit codes: 0 the search is complete and found nothing, or it found a demonstration's anomaly; 1 a property was
+violated; 2 a usage or I/O error; 3 a run was not deterministic; 4 nothing was found, but the search is incomplete or
+some runs were undecided; 130 it was interrupted.`
+
+func (a *app) newExhaustive(c *cobra.Command, noun string, ops int, startUsage string) *exhaustive {
+	return &exhaustive{
+		runner: runner{app: a}, noun: noun, which: newChoice(c, "start from", "this file, with its faults and operations"),
+		ops:      newCount(c, "ops", "use the first N operations of the seed's plan", ops, 0, 100_000),
+		limit:    newCount(c, "limit", "stop after N "+noun+"s", exhaust.DefaultLimit, 1, 1<<30),
+		start:    newOption(c, "start", "TIME", startUsage, planTime),
+		spent:    newOption(c, "for", "TIME", "stop after this long, such as 10m", span),
+		workers:  newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount),
+		findings: newOption(c, "findings", "DIR", `save failing plans in this directory (default "findings")`, path),
+		asJSON:   newSwitch(c, "print JSON: one object"),
+	}
+}
+
+// newCount adds a numeric flag with a default.
+func newCount(c *cobra.Command, name, usage string, value, least, most int) *option[int] {
+	o := newOption(c, name, "N", fmt.Sprintf("%s (default %d)", usage, value), number(least, most))
+	o.value = value
+	return o
+}
+
+// newTimeSpan adds a flag for a positive span of virtual time, with a default.
+func newTimeSpan(c *cobra.Command, name, usage string, value time.Duration) *option[time.Duration] {
+	o := newOption(c, name, "TIME", fmt.Sprintf("%s (default %v)", usage, value), func(text string) (time.Duration, error) {
+		if _, err := span(text); err != nil {
+			return 0, err
+		}
+		return planTime(text)
+	})
+	o.value = value
+	return o
+}
+
+func planTime(text string) (time.Duration, error) {
+	t, err := virtualTime(text)
+	if time.Duration(t) > nemesis.MaxDuration {
+		return 0, fmt.Errorf("%s is longer than %v, the maximum duration of a plan", text, nemesis.MaxDuration)
+	}
+	return time.Duration(t), err
+}
+
+// smallCluster is the default size where a scenario's sweeps vary it.
+const smallCluster = 3
+
+// choosePlan reads the plan of a file or a seed, by default seed 1.
+func (e *exhaustive) choosePlan(args []string) error {
+	if err := exclude(e.which.command, "ops", "plan", "a plan lists its operations"); err != nil {
+		return err
+	}
+	if e.which.plan.given {
+		return e.from(e.which, args)
+	}
+	seed := cmp.Or(e.which.seed.value, 1)
+	if err := e.fromSeed(e.which.sized(args), seed); err != nil {
+		return err
+	}
+	if sizes := e.scenario.Space.Nodes; sizes.Min < sizes.Max {
+		small := *e.scenario
+		size := min(max(smallCluster, sizes.Min), sizes.Max)
+		small.Space.Nodes, small.Space.Small = nemesis.Range[int]{Min: size, Max: size}, 0
+		e.plan = small.Plan(seed)
+	}
+	if n := len(e.plan.Ops); e.ops.given && e.ops.value > n {
+		return fmt.Errorf("--ops: the plan of seed %d has %s; ask for at most that, or draw more with %s@operations=%d",
+			seed, plural(n, "operation"), e.scenario.Name, e.ops.value)
+	}
+	return nil
+}
+
+func (e *exhaustive) warnUnlessTolerated(tolerated bool, faults string) {
+	if !tolerated {
+		fmt.Fprintf(e.stderr, "%s: warning: sweeps of %s inject no %s, so a failure may not be a bug\n", e.name, e.scenario.Name, faults)
+	}
+}
+
+// searchResult is a finished search, as a command presents it.
+type searchResult struct {
+	outcome        *exhaust.Outcome
+	bounds, report any // for JSON
+	printCounts    func(w io.Writer)
+}
+
+// searchGC trades memory for time, as a sweep does: nearly all that a run allocates is garbage at its end.
+const searchGC = 400
+
+// runSearch runs a search within the limits of the flags, and reports it.
+func (e *exhaustive) runSearch(first bool, search func(context.Context, exhaust.Options) (searchResult, error)) error {
+	dir, err := openFolder(cmp.Or(e.findings.value, "findings"))
+	if err != nil {
+		return err
+	}
+	defer dir.close()
+	defer debug.SetGCPercent(debug.SetGCPercent(searchGC))
+	interrupt, stop := interruptContext()
+	defer stop()
+	ctx, cancel := context.WithTimeout(interrupt, cmp.Or(e.spent.value, nemesis.Forever))
+	defer cancel()
+	res, err := search(ctx, exhaust.Options{
+		Limit: e.limit.value, First: first, Workers: e.workers.value,
+		Watchdog: harness.ExitWatchdog(e.stderr), Progress: e.newProgressLog(),
+	})
+	if errors.Is(err, exhaust.ErrDiverged) {
+		fmt.Fprintf(e.stderr, "%s: %s: %v\n", e.name, e.scenario.Name, err)
+		e.escalate(exitNondeterministic)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	o, stoppedBy := res.outcome, ""
+	switch {
+	case o.Complete:
+	case interrupt.Err() != nil:
+		stoppedBy = "an interrupt"
+	case ctx.Err() != nil:
+		stoppedBy = "--for"
+	case o.Tried >= e.limit.value:
+		stoppedBy = "--limit"
+	default:
+		stoppedBy = "the first failure"
+	}
+	if o.Failed == 0 && interrupt.Err() != nil {
+		e.escalate(exitInterrupted)
+	} else if o.Failed == 0 && (!o.Complete || o.Undecided > 0) {
+		e.escalate(exitInconclusive)
+	}
+	return e.reportSearch(res, stoppedBy, dir)
+}
+
+func (e *exhaustive) newProgressLog() func(tried, pending int) {
+	start, lines := time.Now(), time.Duration(0)
+	return func(tried, pending int) {
+		if past := time.Since(start); past/lineEvery > lines {
+			lines = past / lineEvery
+			fmt.Fprintf(e.stderr, "%s: %s tried, at least %d to go\n", past.Round(time.Second), plural(tried, e.noun), pending)
+		}
+	}
+}
+
+type exhaustiveJSON struct {
+	Scenario   string         `json:"scenario"`
+	Seed       uint64         `json:"seed,string"`
+	Nodes      int            `json:"nodes"`
+	Operations int            `json:"operations"`
+	Bounds     any            `json:"bounds"`
+	Search     any            `json:"search"`
+	StoppedBy  string         `json:"stopped_by,omitempty"`
+	Failures   []savedFailure `json:"failures"`
+}
+
+type savedFailure struct {
+	runJSON
+	Count int    `json:"count"` // of states or schedules that fail alike
+	File  string `json:"file"`
+
+	replay *runner
+}
+
+func (e *exhaustive) reportSearch(res searchResult, stoppedBy string, dir *folder) error {
+	p, o := &e.plan, res.outcome
+	failures := []savedFailure{}
+	for _, f := range o.Failures {
+		saved, err := e.saveFailure(f, dir)
+		if err != nil {
+			return err
+		}
+		failures = append(failures, saved)
+	}
+	if e.asJSON.value {
+		return e.printJSON(exhaustiveJSON{p.Scenario, p.Seed, p.Nodes, len(p.Ops), res.bounds, res.report, stoppedBy, failures})
+	}
+	for i, f := range failures {
+		if i > 0 && f.replay.failure.Divergence == nil { // the summary lists them all
+			continue
+		}
+		if err := f.replay.failure.Write(e.stdout, f.Again); err != nil {
+			return err
+		}
+		fmt.Fprintln(e.stdout)
+	}
+	fmt.Fprintf(e.stdout, "%s seed=%d: %s, %s\n", p.Scenario, p.Seed, plural(p.Nodes, "node"), plural(len(p.Ops), "operation"))
+	res.printCounts(e.stdout)
+	for _, f := range failures {
+		fmt.Fprintf(e.stdout, "  %d failed: %s\n    %s\n", f.Count, harness.Printable(f.replay.result.Signature()), f.File)
+	}
+	if o.Undecided > 0 {
+		fmt.Fprintf(e.stdout, "  %d undecided, such as: %s\n", o.Undecided, o.Reason)
+	}
+	fmt.Fprintln(e.stdout, e.describeVerdict(o, stoppedBy))
+	return nil
+}
+
+func (e *exhaustive) describeVerdict(o *exhaust.Outcome, stoppedBy string) string {
+	extent, found := "complete within these bounds", "no violation"
+	if !o.Complete {
+		extent = "incomplete, stopped by " + stoppedBy
+	}
+	if o.Failed > 0 {
+		if found = plural(o.Failed, e.noun) + " failed"; e.code == exitExpected {
+			found += ", as expected of this demonstration"
+		}
+	}
+	return extent + ": " + found
+}
+
+// saveFailure confirms a failure by replaying its plan as run would, and writes the plan.
+func (e *exhaustive) saveFailure(f *exhaust.Failure, dir *folder) (savedFailure, error) {
+	res := &f.Result
+	res.Plan.Build = harness.ThisBuild()
+	res.Plan.Baseline = nemesis.Baseline{Digest: e.scenario.Digest, Property: res.Property, Symptom: res.Symptom}
+	name := findingName(key{res.Scenario, res.Signature()}, res.Seed)
+	file := filepath.Join(dir.path, name+"."+e.which.command.Name()+".json")
+	data, err := res.Plan.JSON()
+	if err != nil {
+		return savedFailure{}, err
+	}
+	dir.writeFile(file, data)
+	r := &runner{app: e.app, scenario: e.scenario, plan: res.Plan, result: res, source: "--plan " + cmdline.Quote(file)}
+	if r.failure, err = e.scenario.Confirm(res); err != nil {
+		return savedFailure{}, err
+	}
+	r.escalateForVerdict()
+	return savedFailure{r.json(), f.Count, file, r}, dir.err
+}

@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seedbed-sim/seedbed/internal/exhaust"
+	"github.com/seedbed-sim/seedbed/internal/scripted"
+)
+
+func (a *app) exploreCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "explore SCENARIO [--seed N] [--nodes N] [--ops N] | --plan FILE [--depth N] [--reorderings N] [--crashes N] [--json]",
+		Short: "Run a model under every schedule within small bounds.",
+		Long: `Search the schedules of a model exhaustively. A schedule is a sequence of up to --depth moves, each of which delivers
+a message or lets time pass until the next timer. By default messages arrive at once, in the order of sending. A schedule
+deviates from that by reordering, dropping or duplicating a message, or by crashing a server, even within a handler. A
+reordered message may arrive, and a crashed server may reboot, before any later move. After the last move the run continues
+without faults, and all properties are checked.
+
+The seed, by default 1, fixes the rest: the configuration, the operations and the nodes' random draws, timeouts included.
+Schedules with fewer deviations are tried first. A failure is saved as a plan, for run and explain.
+
+` + exhaustiveExitCodes,
+		Example: a.examples(
+			"explore {scenario}", "one reordering and one crash in 16 moves",
+			"explore {scenario} --crashes 0 --reorderings 3", "",
+			"explore {scenario} --depth 30 --drops 1 --for 10m", "report how far the search gets"),
+		ValidArgsFunction: a.completeScenarios,
+	}
+	const most = 100 // deviations of one kind; no search with nearly as many ends
+	e := a.newExhaustive(c, "schedule", 2, "begin the moves and operations at this virtual time (default: 1s, or 0s without operations)")
+	depth := newCount(c, "depth", "schedule N moves", 16, 1, scripted.MaxDepth)
+	window := newTimeSpan(c, "window", "end a schedule after this much virtual time", 2*time.Second)
+	reorderings := newCount(c, "reorderings", "let up to N messages be late", 1, 0, most)
+	crashes := newOption(c, "crashes", "N", "crash servers up to N times (default 1, or 0 if sweeps inject no crashes)", number(0, most))
+	drops := newCount(c, "drops", "lose up to N messages", 0, 0, most)
+	duplicates := newCount(c, "duplicates", "deliver up to N messages twice", 0, 0, most)
+	unreduced := newFlag(c, "no-reduction", "also run schedules that only reorder independent moves")
+	all := newFlag(c, "all", "continue after the first failure")
+	c.RunE = func(_ *cobra.Command, args []string) error {
+		if err := e.choosePlan(args); err != nil {
+			return err
+		}
+		tolerance := exhaust.ToleranceOf(&e.scenario.Space)
+		if !crashes.given && tolerance.Crashes {
+			crashes.value = 1
+		}
+		e.warnUnlessTolerated(crashes.value == 0 || tolerance.Crashes, "crashes")
+		e.warnUnlessTolerated(drops.value == 0 || tolerance.Drops, "message loss")
+		e.warnUnlessTolerated(duplicates.value == 0 || tolerance.Duplicates, "duplicates")
+		b := exhaust.ScheduleBounds{Depth: depth.value, Start: e.chooseFirstMove(), Window: window.value, Unreduced: unreduced.value}
+		b.Reorderings, b.Crashes = int32(reorderings.value), int32(crashes.value)
+		b.Drops, b.Duplicates = int32(drops.value), int32(duplicates.value)
+		if e.file == "" {
+			e.plan = exhaust.SchedulePlan(e.scenario, e.plan, e.ops.value, b.Start)
+		}
+		return e.runSearch(!all.value, func(ctx context.Context, o exhaust.Options) (searchResult, error) {
+			r, err := exhaust.Schedules(ctx, e.scenario, e.plan, b, o)
+			if err != nil {
+				return searchResult{}, err
+			}
+			return searchResult{&r.Outcome, b, r, func(w io.Writer) { printScheduleCounts(w, r, b) }}, nil
+		})
+	}
+	return c
+}
+
+// chooseFirstMove gives a cluster time to form before its operations, which would otherwise spend the moves on retries.
+func (e *exhaustive) chooseFirstMove() time.Duration {
+	switch calm := e.scenario.Space.Calm; {
+	case e.start.given:
+		return e.start.value
+	case len(e.plan.Ops) == 0 || e.ops.value == 0:
+		return calm
+	case e.file != "":
+		return max(calm, e.plan.Ops[0].At)
+	default:
+		return max(calm, time.Second)
+	}
+}
+
+func printScheduleCounts(w io.Writer, r *exhaust.ScheduleReport, b exhaust.ScheduleBounds) {
+	fmt.Fprintf(w, "  bounds: %s from %v to at most %v; reorderings %d, crashes %d, drops %d, duplicates %d\n",
+		plural(b.Depth, "move"), b.Start, b.Start+b.Window, b.Reorderings, b.Crashes, b.Drops, b.Duplicates)
+	fmt.Fprintln(w, "  fixed by the seed: the configuration, and the nodes' timeouts and other random draws")
+	if !r.Delays {
+		fmt.Fprintln(w, "  no timer overtakes a message, because the scenario's sweeps inject no delays")
+	}
+	fmt.Fprintf(w, "  %s, %d of them pruned as equivalent; %s\n", plural(r.Tried, "schedule"), r.Pruned, plural(r.States, "distinct state"))
+	if !r.Complete && r.Deviations > 0 {
+		fmt.Fprintf(w, "  these cover every schedule with at most %s in total\n", plural(r.Deviations, "deviation"))
+	}
+}
