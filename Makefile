@@ -156,6 +156,11 @@ bench:
 soak:
 	$(GO) run ./cmd/seedbed sweep raft/kv raft/log raft/election --seeds $(SEEDS)
 
+# The CPU time to find rare bugs, with and without automatic aiming. ONLY=REGEXP selects some.
+.PHONY: rare-bugs
+rare-bugs:
+	$(GO) run ./tools/rarebugs -only '$(ONLY)'
+
 # Records the mutants' runs with which explanations are tested.
 mistakes:
 	$(GO) run ./tools/mistakes

@@ -44,6 +44,7 @@ func (t *ticker) Receive(sim.Env, sim.NodeID, sim.Message) {}
 // toy is a scenario of two tickers that run for two seconds, watched and judged by fact and judge; nil does nothing.
 func toy(name, doc string, fact func(r *harness.Run, s *sim.Step, count int), judge func(r *harness.Run)) *harness.Scenario {
 	space := nemesis.DefaultSpace(name)
+	space.Aim = nemesis.NeverAim // tests rely on the runs of particular seeds
 	space.Nodes = nemesis.Range[int]{Min: 2, Max: 2}
 	space.Clients = nemesis.Range[int]{}
 	space.Duration = nemesis.Range[time.Duration]{Min: time.Second, Max: time.Second}

@@ -40,7 +40,7 @@ func (n *node) runNode(p *sim.Proc) {
 	config := kernel.Config{
 		Name: name, Hosts: n.options.Hosts, Files: n.options.Files, POSIX: n.options.POSIX, LyingSync: n.options.LyingSync,
 		Contact: n.options.Contact, LoopbackOnly: n.options.LoopbackOnly, Unsupported: n.options.Unsupported,
-		TimeZones: n.program.image.timeZones, Aliases: n.options.Aliases,
+		TimeZones: n.program.image.timeZones, Aliases: n.options.Aliases, Event: n.options.Event,
 	}
 	var console Console
 	if n.options.Console != nil {

@@ -44,4 +44,5 @@ func (g *process) emitLine(line string) {
 	if g.options.Line != nil {
 		g.options.Line(g.kernel.Env, line)
 	}
+	g.kernel.ReportEvent("log", line)
 }

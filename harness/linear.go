@@ -184,7 +184,7 @@ func (m *meanwhile) handleFault(f trace.Fault) {
 		m.armed = append(m.armed, f)
 	default:
 		m.direct = m.now
-		m.beginMark(faultRow, faultColour, f.Text, f.Text, f.Text)
+		m.beginMark(faultRow, faultColour, f.Text, f.WithTrigger(), f.WithTrigger())
 		if slices.Contains(m.instant, f.Kind) {
 			m.endMark(f.Text)
 		}
@@ -204,7 +204,7 @@ func (m *meanwhile) triggerArmedFaults(node string, pause bool) {
 		if m.direct.Step+1 == m.now.Step && m.direct.At == m.now.At && nemesis.TellingOf(f.Text) != nemesis.TellDamage {
 			return false
 		}
-		m.beginMark(faultRow, faultColour, f.Text, f.Text, f.Text)
+		m.beginMark(faultRow, faultColour, f.Text, f.WithTrigger(), f.WithTrigger())
 		return true
 	})
 }

@@ -27,7 +27,7 @@ func ThisBuild() string {
 // are faults which the scenario's model does not promise to survive. Plans that do not tell their build are taken for this
 // one's.
 func (s *Scenario) Warnings(p nemesis.Plan) []string {
-	var list []string
+	list := s.warnOfUnknownEvents(p)
 	if p.Build != "" && p.Build != ThisBuild() {
 		list = append(list, fmt.Sprintf("written by a different build (%s); this build (%s) may not reproduce the run", p.Build, ThisBuild()))
 	}

@@ -32,6 +32,7 @@ type Run struct {
 	SwitchLog *preempt.Log
 
 	roles     nemesis.Roles
+	events    nemesis.Events
 	bystander sim.NodeID        // the latest
 	covered   []*Count          // what can come; see Situation
 	had       map[string]*Count // of those, somebody who has a role

@@ -49,6 +49,8 @@ type Scenario struct {
 	// Facts are the types of facts that servers state, and that faults of a plan may wait for, besides those of Space.Facts:
 	// which drawn plans wait for.
 	Facts []string
+	// Events are the first words of the names that Run.ReportEvent gets.
+	Events []string
 
 	// Memory is what all runs of the scenario share, such as compiled programs, in bytes. A sweep may use so much more.
 	Memory int64

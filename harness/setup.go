@@ -61,7 +61,7 @@ func (r *Run) applyFaults(p nemesis.Plan) {
 			p.Branch = &nemesis.Branch{Step: b.Step, Seed: b.Seed, Faults: delayFaults(b.Faults, by)}
 		}
 	}
-	stage := nemesis.Stage{World: r.World, Net: r.Net, Disk: r.Disk, Roles: &r.roles, Operator: r.Operator}
+	stage := nemesis.Stage{World: r.World, Net: r.Net, Disk: r.Disk, Roles: &r.roles, Events: &r.events, Operator: r.Operator}
 	stage.Branched = func() bool { return r.branched }
 	if len(r.Scenario.Space.Groups) > 0 {
 		stage.Exempts = r.Scenario.Space.Exempts

@@ -72,6 +72,7 @@ func (s *Scenario) Shrink(ctx context.Context, first *Result, o ShrinkOptions) (
 	one := t.trialFor(first.Plan)
 	one.result, one.fails, one.counted = first, true, true
 	t.bounded = s.Space.Beyond(first.Plan) == nil
+	t.pinTriggers()
 	var structure int
 	if s.Digest != "" {
 		t.shrinkPreempted()

@@ -18,6 +18,7 @@ const ms = time.Millisecond
 // toy is a scenario of three servers for two seconds, with pauses as its only faults.
 func toy(name string, build, judge func(r *harness.Run)) *harness.Scenario {
 	space := nemesis.DefaultSpace(name)
+	space.Aim = nemesis.NeverAim // tests rely on the runs of particular seeds
 	space.Nodes = nemesis.Range[int]{Min: 3, Max: 3}
 	space.Clients = nemesis.Range[int]{}
 	space.Duration = nemesis.Range[time.Duration]{Min: 2 * time.Second, Max: 2 * time.Second}

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // mixes are the other ways in which the plans of a scenario may choose among its kinds of faults and operations, where
@@ -17,7 +19,7 @@ var mixes = map[string]func(s nemesis.Space) nemesis.Space{
 	"fixed": nemesis.Space.Fixed,
 	// Each plan has as many faults of every kind as those plans of a swarm that have any.
 	"all": func(s nemesis.Space) nemesis.Space {
-		s.Swarm = false
+		s.Swarm, s.Aim = false, cmp.Or(s.Aim, sim.Million/2)
 		return s
 	},
 }
@@ -76,7 +78,8 @@ func resizeRange[T int | time.Duration](r *nemesis.Range[T], value, what string,
 
 // variantHelp is what may follow a scenario's name, each behind an @: another mix of faults, or another size.
 const variantHelp = "use fixed, all, or a number of nodes, as in raft/kv@fixed or raft/kv@5; or nodes=, clients=, operations= " +
-	"or duration=, with a value or a factor, as in raft/kv@operations=900@duration=10x"
+	"or duration=, with a value or a factor, as in raft/kv@operations=900@duration=10x; " +
+	"or aimed or blind, for aimed faults in all seeds or in none"
 
 // applyVariant is a scenario with another mix or size. It has a name of its own, so that whatever repeats a run repeats this one.
 func (s *Scenario) applyVariant(name string) (*Scenario, error) {
@@ -93,6 +96,13 @@ func (s *Scenario) applyVariant(name string) (*Scenario, error) {
 		if err := resize(&other.Space, value); err != nil {
 			return nil, fmt.Errorf("%s: %w", other.Name, err)
 		}
+	case name == "blind":
+		other.Space.Aim = nemesis.NeverAim
+	case name == "aimed":
+		if s.Space.Aim == nemesis.NeverAim || s.Space.Aim == 0 && !s.Space.Swarm {
+			return nil, fmt.Errorf("the scenario %s does not use automatic aiming, and may not tolerate further faults", s.Name)
+		}
+		other.Space.Aim = sim.Million
 	case isAgainst(name):
 		return nil, fmt.Errorf("%s: only a cluster spec can be tested against a revision, and against only one", other.Name)
 	case mix == nil:

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,6 +42,8 @@ type Stage struct {
 	Operator Operator
 	// Branched reports whether the plan's branch has been taken, which is up to whoever runs the world. Nil: it never is.
 	Branched func() bool
+	// Events gets the events other than facts that faults may wait for. Nil: there are none.
+	Events *Events
 }
 
 // Operator carries out a fault as Kind.Strike does, for a kind without a window.
@@ -60,6 +63,10 @@ func Apply(stage Stage, p Plan) {
 	on := &Scene{Stage: stage, plan: &p, nodes: make([]nodeState, p.Nodes+1)}
 	if on.Roles == nil {
 		on.Roles = &Roles{}
+	}
+	if p.Aimed() {
+		on.Events = cmp.Or(on.Events, &Events{})
+		on.Events.watchFacts(on.World, p.Nodes)
 	}
 	if p.Branch != nil && stage.Branched != nil {
 		on.scheduleBranch(p.Branch)
@@ -85,6 +92,8 @@ func (on *Scene) scheduleFaults(faults []Event, applies func() bool) {
 		on.World.At(clock.Time(e.At), func() {
 			switch {
 			case !applies():
+			case e.On.Event != "":
+				on.awaitEvent(i, e, applies)
 			case e.waits():
 				on.await(e, applies)
 			default:
@@ -102,6 +111,7 @@ type Scene struct {
 	nodes   []nodeState         // by NodeID
 	part    bool                // what happens is part of a fault of all nodes, which has made its step
 	awaited map[string]*awaited // by the name of a fact
+	cause   *triggered          // of the fault that is being injected, until it has made its step
 }
 
 // aim has an event's fault strike whom it is aimed at. If there is nobody, or the node is down, the fault is moot. Faults
@@ -189,7 +199,7 @@ func (on *Scene) silently(do func()) {
 // waits reports whether an event's fault waits: for somebody to get a role, or for a fact.
 func (e Event) waits() bool {
 	f, ok := e.Fault.(aimed)
-	return e.On.Fact != "" || ok && strings.HasPrefix(f.whom().Role, nextPrefix)
+	return e.On != Trigger{} || ok && strings.HasPrefix(f.whom().Role, nextPrefix)
 }
 
 // await has such a fault strike once what it waits for happens, unless its window is over by then. A fault that is over at
@@ -303,7 +313,12 @@ type nodeState struct {
 }
 
 // Struck makes the step of a fault that strikes now. What the fault does comes after it.
-func (on *Scene) Struck(f Fault) { on.step(f) }
+func (on *Scene) Struck(f Fault) {
+	if c := on.cause; c != nil {
+		on.cause, f = nil, triggered{f, c.On, c.Node}
+	}
+	on.step(f)
+}
 
 // healed is the step of a fault that is healed now.
 func (on *Scene) healed(f Fault) { on.step(Healed{f}) }

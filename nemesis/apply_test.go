@@ -93,7 +93,7 @@ func TestFaultsStrikeAndHeal(t *testing.T) {
 		{[]Event{{At: 1 * s, Fault: BitRot{Target: Target{Role: "next third"}, Mask: 1}}, {At: 1 * s, Until: 2 * s, Fault: BitRot{Target: Target{Role: "next fourth"}, Mask: 1}}}, `
 1.500s fault BitRot{next third at 0% mask 0x01}
 2.000s fault BitRot{next fourth at 0% mask 0x01} is moot: nobody became fourth`},
-		{[]Event{{At: 9 * s, On: Trigger{"Nothing"}, Fault: BitRot{Target: Target{Role: Emitter}, Mask: 1}}}, `
+		{[]Event{{At: 9 * s, On: Trigger{Fact: "Nothing"}, Fault: BitRot{Target: Target{Role: Emitter}, Mask: 1}}}, `
 10.000s fault BitRot{emitter at 0% mask 0x01} is moot: there was no Nothing`},
 
 		// Overlapping pauses last until the last one ends; a crash ends them all.
@@ -153,7 +153,7 @@ func TestFaultsStrikeAndHeal(t *testing.T) {
 
 // What a client states sets nothing off: it is no node of the cluster.
 func TestFactsOfClients(t *testing.T) {
-	p := Plan{Nodes: 2, Clients: 1, Duration: 9 * s, Faults: []Event{{At: 1 * s, On: Trigger{"stated"}, Fault: Restart{Node: 2}}}}
+	p := Plan{Nodes: 2, Clients: 1, Duration: 9 * s, Faults: []Event{{At: 1 * s, On: Trigger{Fact: "stated"}, Fault: Restart{Node: 2}}}}
 	for id, want := range map[sim.NodeID]string{2: "Restart{n2} is moot: n2 is up", 3: "Restart{n2} is moot: there was no stated"} {
 		w := &watch{}
 		world := sim.New(sim.Config{Observer: w})
@@ -170,7 +170,7 @@ func TestFactsOfClients(t *testing.T) {
 func TestPointersAreFacts(t *testing.T) {
 	w := &watch{}
 	world := sim.New(sim.Config{Observer: w})
-	Apply(Stage{World: world}, Plan{Nodes: 1, Duration: 9 * s, Faults: []Event{{At: 1 * s, On: Trigger{"stated"}, Fault: Restart{Node: 1}}}})
+	Apply(Stage{World: world}, Plan{Nodes: 1, Duration: 9 * s, Faults: []Event{{At: 1 * s, On: Trigger{Fact: "stated"}, Fault: Restart{Node: 1}}}})
 	world.Add(func(sim.NodeID) sim.Node { return stater{true, &stated{}} })
 	require.True(t, world.RunUntil(clock.Time(9*s)), world.Violation())
 	require.Equal(t, []string{"Restart{n1} is moot: n1 is up"}, w.told)
@@ -342,13 +342,13 @@ func TestForeverIsForever(t *testing.T) {
 3.000s fault Healed SyncError{n2 0%}
 3.000s crash n2`},
 		// One that waits is out once it has struck, and not before.
-		{[]Event{{At: 1 * s, Until: 3 * s, Fault: SyncError{Target: n2}}, {At: 2 * s, Until: Forever, On: Trigger{"chatted"}, Fault: Pause{Target: n2}}}, `
+		{[]Event{{At: 1 * s, Until: 3 * s, Fault: SyncError{Target: n2}}, {At: 2 * s, Until: Forever, On: Trigger{Fact: "chatted"}, Fault: Pause{Target: n2}}}, `
 1.000s fault SyncError{n2 0%}
 2.100s fault Pause{n2}
 2.100s pause n2
 3.000s fault Healed SyncError{n2 0%}
 3.000s crash n2`},
-		{[]Event{{At: 1 * s, Until: Forever, On: Trigger{"chatted"}, Fault: Crash{Target: n2}}, {At: 1100 * time.Millisecond, Fault: Restart{Node: 2}}, {At: 2 * s, Fault: Restart{Node: 2}}}, `
+		{[]Event{{At: 1 * s, Until: Forever, On: Trigger{Fact: "chatted"}, Fault: Crash{Target: n2}}, {At: 1100 * time.Millisecond, Fault: Restart{Node: 2}}, {At: 2 * s, Fault: Restart{Node: 2}}}, `
 1.100s fault Restart{n2} is moot: n2 is up
 1.200s fault Crash{n2}
 1.200s crash n2

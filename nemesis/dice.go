@@ -5,6 +5,8 @@ import (
 	"math/bits"
 
 	"pgregory.net/rapid"
+
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // dice draws uniform numbers from rapid, whose integers favour small values or reject draws. They are made of the digits of
@@ -18,9 +20,10 @@ import (
 // interval of numbers is right to within one part in 2,000. Single values of a large range, such as the microseconds of a
 // run, may differ more among themselves.
 type dice struct {
-	t    *rapid.T
-	frac uint64 // of 2^64: the fraction that is left
-	left int    // how many of its leading bits are random
+	t      *rapid.T
+	stream *sim.Stream // instead of t
+	frac   uint64      // of 2^64: the fraction that is left
+	left   int         // how many of its leading bits are random
 }
 
 const leastBits = 12
@@ -50,6 +53,9 @@ func (d *dice) roll() {
 // digits at once and without any bias but one: it prefers the ends of the range. These are drawn again, but not for ever,
 // since nothing else comes when rapid shrinks a plan, or makes one of no data.
 func (d *dice) digits() uint64 {
+	if d.stream != nil {
+		return d.stream.Next() >> (64 - digitBits)
+	}
 	for range 8 {
 		f := uint64(wholes.Draw(d.t, "")) //seedbed:ok float whole numbers below 2^53, which all processors have alike
 		if f != leastWhole && f != mostWhole {

@@ -20,6 +20,7 @@ func init() {
 		Fields:  (*LoseUnsynced).fields,
 		Draw:    (*LoseUnsynced).draw,
 		Strike:  LoseUnsynced.strike,
+		Aim:     func(t Target, _ *Drawing) LoseUnsynced { return LoseUnsynced{Crash{Target: t}} },
 		Crashes: LoseUnsynced.atOnce,
 		Story:   TellDamage,
 	})
@@ -42,6 +43,7 @@ func init() {
 		Fields:  (*TornWrite).fields,
 		Draw:    (*TornWrite).draw,
 		Strike:  TornWrite.strike,
+		Aim:     func(t Target, _ *Drawing) TornWrite { return TornWrite{Crash{Target: t}} },
 		Crashes: TornWrite.atOnce,
 		Story:   TellDamage,
 	})

@@ -15,10 +15,12 @@ import (
 
 // Draw is the plan of a seed, the same always and everywhere. rapid.Check with -rapid.seed=SEED and -rapid.checks=1
 // draws it too, if Generator is the first it draws from; it is up to the check to set Plan.Seed, which generators
-// cannot know. Seed 0 means "any" to rapid, so there it is to be given as RapidSeed(0).
+// cannot know. Seed 0 means "any" to rapid, so there it is to be given as RapidSeed(0). Aimed faults come from the seed,
+// so only Draw adds them.
 func (s Space) Draw(seed uint64) Plan {
 	p := s.Generator().Example(int(RapidSeed(seed)))
 	p.Seed, p.Preemption = seed, s.Preemption.Draw(seed)
+	s.maybeAim(&p)
 	return p
 }
 
@@ -108,16 +110,26 @@ func (s Space) draw(t *rapid.T) Plan {
 	if s.Extend != nil {
 		s.Extend(&p, d)
 	}
-	switch {
-	case s.Calm >= p.Duration:
-		p.beginCalmly(p.Duration / 2)
-	case s.Calm > 0:
-		p.beginCalmly(s.Calm)
+	if s.Calm > 0 {
+		p.beginCalmly(s.calmTime(&p))
 	}
+	p.tidyFaults()
+	return p
+}
+
+// calmTime is how long a plan goes without faults.
+func (s Space) calmTime(p *Plan) time.Duration {
+	if s.Calm >= p.Duration {
+		return p.Duration / 2
+	}
+	return max(s.Calm, 0)
+}
+
+// tidyFaults sorts the faults, and drops those that contradict earlier ones.
+func (p *Plan) tidyFaults() {
 	slices.SortStableFunc(p.Faults, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	o := p.outages()
 	p.Faults = slices.DeleteFunc(p.Faults, func(e Event) bool { return o.findContradiction(e) != "" })
-	return p
 }
 
 // beginCalmly has all faults and operations come after a calm time, closer together than they were.

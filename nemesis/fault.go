@@ -42,6 +42,9 @@ type Kind[F Fault] struct {
 
 	// Most kinds need none of what follows.
 
+	// Aim returns a fault of the target to follow an event, for automatic aiming: see Space.Aim. Nil means that the kind
+	// is never aimed.
+	Aim func(t Target, d *Drawing) F
 	// Nodes is the least size of a cluster for which the kind is drawn.
 	Nodes int
 	// Brief has the ranges that Always, Often and Seldom draw from, where they differ from Usual.

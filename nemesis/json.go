@@ -175,15 +175,7 @@ func (e *Event) fields(c *Codec) {
 	c.object(func() {
 		c.field("at", func() { c.moment(&e.At) })
 		c.maybe("until", e.Until != 0, func() { c.until(&e.Until) })
-		c.maybe("on", e.On != Trigger{}, func() {
-			c.object(func() {
-				c.field("fact", func() {
-					if c.text(&e.On.Fact); e.On.Fact == "" {
-						c.fail("the fact name is empty")
-					}
-				})
-			})
-		})
+		c.maybe("on", e.On != Trigger{}, func() { e.On.fields(c) })
 		c.field("fault", func() { c.fault(&e.Fault) })
 		if c.err == nil {
 			c.within(step{name: "until"}, c.in, func() { e.checkUntil(c) })
@@ -197,9 +189,9 @@ func (e *Event) fields(c *Codec) {
 // checkTarget refuses faults that wait for nothing, or for two things.
 func (e *Event) checkTarget(c *Codec, whom Target) {
 	switch {
-	case whom.Role == Emitter && e.On.Fact == "":
+	case whom.Role == Emitter && e.On == Trigger{}:
 		c.fail("the role emitter requires a triggering fact in the field on")
-	case strings.HasPrefix(whom.Role, nextPrefix) && e.On.Fact != "":
+	case strings.HasPrefix(whom.Role, nextPrefix) && e.On != Trigger{}:
 		c.fail("the fault waits for both the %s and the fact in the field on; it can have only one trigger", whom.Role)
 	}
 }

@@ -84,6 +84,9 @@ func (k Kind[F]) eraseType() Kind[Fault] {
 			return k.Strike(f.(F), on, id, until)
 		},
 	}
+	if k.Aim != nil {
+		erased.Aim = func(t Target, d *Drawing) Fault { return k.Aim(t, d) }
+	}
 	if k.Crashes != nil {
 		erased.Crashes = func(f Fault) bool { return k.Crashes(f.(F)) }
 	}

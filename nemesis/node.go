@@ -16,6 +16,8 @@ type Crash struct {
 	// then all the same.
 	Sync   sim.SyncPoint // 0: at once
 	Effect int           // 0: at once
+	// AnySync extends Sync to background syncs, which all syncs of real programs are.
+	AnySync bool
 }
 
 func init() {
@@ -26,12 +28,15 @@ func init() {
 		Fields:  (*Crash).fields,
 		Draw:    (*Crash).draw,
 		Strike:  Crash.strike,
+		Aim:     aimCrash,
 		Crashes: Crash.atOnce,
 		Story:   TellSteps,
 	})
 }
 
 func (f Crash) atOnce() bool { return f.Sync == 0 && f.Effect == 0 }
+
+func (f Crash) waitsForSync() bool { return f.Sync != 0 }
 
 func (f Crash) String() string { return fmt.Sprintf("Crash{%s%s}", f.Target, f.point()) }
 
@@ -47,7 +52,8 @@ func (f Crash) point() string {
 
 func (f *Crash) fields(c *Codec) {
 	c.Target(&f.Target)
-	c.maybe("sync", f.Sync != 0, func() { choice(c, &f.Sync, syncPoints) })
+	c.Flag("any_sync", &f.AnySync) // first, so that shrinking drops it before sync
+	c.maybe("sync", f.Sync != 0 || f.AnySync, func() { choice(c, &f.Sync, syncPoints) })
 	c.maybe("effect", f.Effect != 0, func() {
 		if integer(c, &f.Effect, 1, maxEffect); f.Sync != 0 {
 			c.fail("cannot be combined with sync")
@@ -78,6 +84,14 @@ func (f *Crash) draw(d *Drawing, _ FaultKind) {
 	}
 }
 
+// aimCrash sometimes waits for the next sync, which is likely to be the one that makes the event durable.
+func aimCrash(t Target, d *Drawing) Crash {
+	if d.Below(4) == 0 {
+		return Crash{Target: t, Sync: between(d, Range[sim.SyncPoint]{sim.InsideSync, sim.AfterSync}), AnySync: true}
+	}
+	return Crash{Target: t}
+}
+
 func (f Crash) strike(on *Scene, id sim.NodeID, until time.Duration) (heal func()) {
 	return on.crash(f, f, id, until)
 }
@@ -89,6 +103,8 @@ func (on *Scene) crash(told Fault, f Crash, id sim.NodeID, until time.Duration) 
 	n.crashes++
 	own, life := n.crashes, n.lives
 	switch {
+	case f.AnySync:
+		on.World.CrashAtAnySync(id, f.Sync)
 	case f.Sync != 0:
 		on.World.CrashAtSync(id, f.Sync)
 	case f.Effect != 0:
@@ -226,6 +242,7 @@ func init() {
 		Fields: (*Pause).fields,
 		Draw:   (*Pause).draw,
 		Strike: Pause.strike,
+		Aim:    func(t Target, _ *Drawing) Pause { return Pause{Target: t} },
 		Pauses: true,
 		Harms:  Pause.harms,
 		Story:  TellSteps,

@@ -118,7 +118,7 @@ func (p Plan) withNumbers(list []int64) (Plan, bool) {
 	changed.Link, changed.ClientLink, changed.Disk, changed.Buggify = with.Link, with.ClientLink, with.Disk, with.Buggify
 	changed.Settings = with.Settings
 	for i := range with.Faults {
-		changed.Faults[i].Fault = with.Faults[i].Fault
+		changed.Faults[i].Fault, changed.Faults[i].On = with.Faults[i].Fault, with.Faults[i].On
 	}
 	return changed, changed.Check() == nil
 }
@@ -186,6 +186,9 @@ func (v *value) numbers(visit func(n int64) int64) {
 		case "faults":
 			for _, event := range v.items[i].items {
 				event.take("fault").leaves(visit)
+				if on := event.take("on"); on != nil {
+					on.leaves(visit)
+				}
 			}
 		}
 	}

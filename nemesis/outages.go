@@ -60,6 +60,9 @@ func (o *outages) findCrashContradiction(e Event, atOnce bool) (why string) {
 	if e.waits() {
 		latest = e.Until - 1
 	}
+	if e.On.Event != "" { // it may wait beyond its window
+		latest = Forever - 1
+	}
 	up := 0
 	for id := first; id <= last; id++ {
 		n := &o.nodes[id]

@@ -69,6 +69,14 @@ type Event struct {
 // state sets nothing off. The zero Trigger is none. The role of Emitter is the node whose fact it was.
 type Trigger struct {
 	Fact string
+
+	// Event, instead of Fact, has the fault wait from At to the end of the fault phase, however short its window. It is AnyEvent,
+	// the type of a fact, or the first words of a name that Events.Report gets, such as "rename" or "sync data/wal".
+	Event string
+	// Pick, unless 0, narrows Event to one of the names that have occurred, each as likely as any other. Equal values pick the same.
+	Pick  int
+	Skip  int           // how many matching events pass first
+	Delay time.Duration // from the event to the fault; 0 injects it inside the event's handler
 }
 
 // Emitter is the role of the node whose fact has triggered a fault.
@@ -129,6 +137,9 @@ func (p Plan) String() string {
 
 // String is the fault with what it waits for.
 func (e Event) String() string {
+	if e.On.Event != "" {
+		return e.Fault.String() + " " + e.On.describeDelay() + " " + e.On.describeEvent()
+	}
 	if e.On.Fact != "" {
 		return e.Fault.String() + " on " + e.On.Fact
 	}

@@ -89,7 +89,7 @@ func (d *Drawing) role() string {
 	case len(d.focus) > 0 && d.Below(4) < victimShare:
 		return d.focus[d.Below(len(d.focus))]
 	case len(d.facts) > 0 && d.Below(6) == 0:
-		d.on = Trigger{d.facts[d.Below(len(d.facts))]}
+		d.on = Trigger{Fact: d.facts[d.Below(len(d.facts))]}
 		return Emitter
 	case len(d.roles) > 0 && d.Below(2) == 0:
 		return d.roles[d.Below(len(d.roles))]

@@ -46,6 +46,10 @@ type Space struct {
 	// operations, have extreme windows, and aim at one or two roles.
 	Swarm bool
 	thin  bool // each fault is there with its kind's Share, by itself
+	// Aim is the share of the seeds whose plans get further faults right after events of the run, such as facts. They are of the
+	// kinds in Faults that have a Kind.Aim and a Count above 1, and no longer than their Window. 0 means half where the space
+	// swarms, and none elsewhere. A model that tolerates only Count faults needs NeverAim.
+	Aim sim.PPM
 	// Buggify has some plans switch on what the model marks with sim.Buggify.
 	Buggify bool
 	Budget  Budget
@@ -191,6 +195,9 @@ func (s Space) Beyond(p Plan) error {
 
 // Fixed is the space without its swarm: any plan may have any kind of fault, and plans have as many faults on average.
 func (s Space) Fixed() Space {
+	if s.Aim == 0 {
+		s.Aim = s.aimShare()
+	}
 	s.thin, s.Swarm = s.Swarm, false
 	return s
 }
@@ -226,6 +233,8 @@ func (s Space) check() error {
 		return fmt.Errorf("nodes from %d to %d", s.Nodes.Min, s.Nodes.Max)
 	case s.Small < 0 || s.Small > sim.Million:
 		return fmt.Errorf("the fewest nodes in %d ppm of the plans", s.Small)
+	case s.Aim < NeverAim || s.Aim > sim.Million:
+		return fmt.Errorf("aimed faults in %d ppm of the plans", s.Aim)
 	case s.Focus < 0 || s.Focus > sim.Million:
 		return fmt.Errorf("a focus in %d ppm of the plans", s.Focus)
 	case s.Clients.Min < 0 || s.Clients.Max < s.Clients.Min || s.Clients.Max > MaxNodes:

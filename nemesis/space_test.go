@@ -24,6 +24,7 @@ import (
 func kvSpace() Space {
 	s := DefaultSpace("test/kv")
 	s.Build = "v1"
+	s.Aim = NeverAim // aim_test.go tests the aimed faults
 	s.OpKinds = []OpKind{
 		{Kind: "get", Weight: 4, Key: true},
 		{Kind: "put", Weight: 4, Key: true, Value: true},
@@ -514,6 +515,7 @@ func TestDrawnRoles(t *testing.T) {
 // the kind's share: one of two kinds is missing in an eighth and in 27 of 64.
 func TestSwarm(t *testing.T) {
 	s := DefaultSpace("test/swarm")
+	s.Aim = NeverAim
 	s.Faults = []FaultKind{{Kind: "pause", Count: Range[int]{3, 3}}, {Kind: "lossy", Count: Range[int]{3, 3}, Share: sim.Million / 4}}
 	s.OpKinds = []OpKind{{Kind: "a", Weight: 1}, {Kind: "b", Weight: 1}}
 	const plans = 800

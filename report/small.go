@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -89,12 +90,28 @@ func (s *story) isToldByOutage(i int, f trace.Fault) bool {
 	case f.Moot:
 	case how == nemesis.TellDamage:
 		return slices.ContainsFunc(later, func(c *telling) bool {
-			return c.N <= s.end && c.Kind == sim.KindCrash && c.say == "crashes ("+f.Text+")"
+			return c.N <= s.end && c.Kind == sim.KindCrash && strings.HasPrefix(c.say, "crashes ("+f.Text+")")
 		})
 	case how == nemesis.TellSteps && f.Armed == "" && (f.Kind == "Crash" || f.Kind == "Pause"):
 		return len(later) > 0 && later[0].At == t.At && (later[0].Kind == sim.KindCrash || later[0].Kind == sim.KindPause)
 	}
 	return false
+}
+
+// describeTrigger is " right after Voted on n1" for the crash or pause being read, if its fault was aimed at an event.
+func (s *story) describeTrigger(outage *telling) string {
+	if len(s.steps) == 0 {
+		return ""
+	}
+	last := s.steps[len(s.steps)-1]
+	if last.Kind != sim.KindFault || last.N+1 != outage.N || last.At != outage.At {
+		return ""
+	}
+	f := trace.ParseFault(last.Text)
+	if f.Trigger == "" || !slices.Contains(f.Args, s.name(outage.Node)) {
+		return ""
+	}
+	return " " + strings.Trim(f.Trigger, "()")
 }
 
 // describeFault is the predicate of a fault's own sentence.

@@ -263,6 +263,7 @@ func (s *story) read(step *trace.Step) {
 		if fault := s.harms[s.name(step.Node)]; fault != "" {
 			t.say += fmt.Sprintf(" (%s)", fault)
 		}
+		t.say += s.describeTrigger(t)
 		s.ends("pause "+node, t)
 		s.begins("crash "+node, t)
 	case sim.KindBoot:
@@ -277,7 +278,7 @@ func (s *story) read(step *trace.Step) {
 		if len(s.open["pause "+node]) > 0 {
 			return
 		}
-		t.say = "pauses"
+		t.say = "pauses" + s.describeTrigger(t)
 		s.begins("pause "+node, t)
 	case sim.KindResume:
 		t.say = "resumes"

@@ -64,6 +64,7 @@ func TestCatalogueFaultsAreUniform(t *testing.T) {
 	all := 0
 	for _, s := range scenarios.Catalogue().All() {
 		space := s.Space
+		space.Aim = nemesis.NeverAim // aimed faults begin when their events occur
 		space.Storms = nemesis.Range[int]{}
 		space.Ops = nemesis.Range[int]{} // they are drawn after the faults, and take as long
 		for seed := range uint64(2000) {

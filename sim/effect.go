@@ -244,7 +244,13 @@ func (p *port) StartSync(latency time.Duration, token uint64, err error, done Ti
 	if n.guard != 0 && !n.gate() {
 		return false
 	}
-	n.leave(&effect{kind: effectStartSync, payload: &background{latency, token, err, done, n.w.handler}})
+	var crash SyncPoint
+	if n.guard&guardTraps != 0 {
+		if crash = n.springBackgroundSync(); crash == BeforeSync {
+			return false
+		}
+	}
+	n.leave(&effect{kind: effectStartSync, payload: &background{latency, token, err, done, n.w.handler, crash}})
 	return true
 }
 
@@ -255,17 +261,26 @@ type background struct {
 	token   uint64
 	err     error
 	done    Timer
-	cause   uint64 // the step whose handler started it
+	cause   uint64    // the step whose handler started it
+	crash   SyncPoint // where a trap crashes the node; 0: nowhere
 }
 
 func (n *incarnation) startSync(s *background) {
 	w := n.w
+	if s.crash == InsideSync {
+		n.crashInside(s)
+		return
+	}
 	w.event(n, w.now.Add(s.latency), func() {
 		if n.guard&guardDown != 0 || w.crashesBefore(n, control.Sync) {
 			return
 		}
 		w.running, w.handler = n, s.cause
 		w.synced(n, s.token, errorPayload(s.err))
+		if s.crash == AfterSync {
+			w.crash(n)
+			return
+		}
 		r := n.slow()
 		if r.results == nil {
 			r.results = make(map[Timer]error)

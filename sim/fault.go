@@ -217,6 +217,8 @@ type trap struct {
 	crash bool
 	pause time.Duration
 	until clock.Time // instead of pause
+
+	anySync bool // when also applies to background syncs
 }
 
 // SyncPoint is a moment relative to a blocking sync.

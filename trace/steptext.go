@@ -21,19 +21,26 @@ const (
 // armedFault matches a crash or a pause that waits for a sync or an effect, and captures its target.
 var armedFault = regexp.MustCompile(`^\w+\{(.+) (?:(?:before|inside|after) sync|before effect \d+)\}$`)
 
+// triggeredFault matches a fault that an event has triggered, and captures the fault and the remark on the event.
+var triggeredFault = regexp.MustCompile(`^(\w+\{.*?\}) (\(\S+ after .*)$`)
+
 // Fault is the parsed text of a fault step.
 type Fault struct {
-	Text   string   // the fault itself, the same when it is injected and when it is healed: "Slow{n1,n2 +1ms}"
-	Kind   string   // "Slow"
-	Args   []string // "n1", "n2", "+1ms"
-	Armed  string   // the target, if the fault waits for that node's next sync or effect: a node, a role or "all"
-	Healed bool     // the step heals the fault
-	Moot   bool     // the step had no effect
+	Text    string   // the fault itself, the same when it is injected and when it is healed: "Slow{n1,n2 +1ms}"
+	Kind    string   // "Slow"
+	Args    []string // "n1", "n2", "+1ms"
+	Armed   string   // the target, if the fault waits for that node's next sync or effect: a node, a role or "all"
+	Trigger string   // the event that it was aimed at, if any: "(right after Voted on n1)"
+	Healed  bool     // the step heals the fault
+	Moot    bool     // the step had no effect
 }
 
 // ParseFault parses the text of a step of kind [sim.KindFault].
 func ParseFault(text string) Fault {
 	var f Fault
+	if m := triggeredFault.FindStringSubmatch(text); m != nil {
+		text, f.Trigger = m[1], m[2]
+	}
 	text, _, f.Moot = strings.Cut(text, mootSeparator)
 	f.Text, f.Healed = strings.CutPrefix(text, healedPrefix)
 	f.Kind, text, _ = strings.Cut(f.Text, "{")
@@ -43,6 +50,9 @@ func ParseFault(text string) Fault {
 	}
 	return f
 }
+
+// WithTrigger is the fault's text, followed by its trigger if it has one.
+func (f Fault) WithTrigger() string { return strings.TrimSpace(f.Text + " " + f.Trigger) }
 
 // op renders a client operation as it stands: "#12 put(x, 1)" at first, then "#12 ok 1".
 func (p *printer) op(kind sim.Kind, op *sim.Op) *phrase {

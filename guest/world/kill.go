@@ -32,6 +32,7 @@ func init() {
 			f.Target, f.BeforeSync = d.Target(), d.Below(4)
 		},
 		Strike: Kill.inject,
+		Aim:    func(t nemesis.Target, d *nemesis.Drawing) Kill { return Kill{Target: t, BeforeSync: d.Below(2)} },
 		Late:   true,
 	})
 }
@@ -49,6 +50,9 @@ func (f Kill) inject(on *nemesis.Scene, id sim.NodeID, until time.Duration) (hea
 	kill := func() { s.send(func(env sim.Env) { guest.Signal(env, sigkill) }) }
 	if f.BeforeSync == 0 {
 		kill()
+		if n, ok := on.World.Node(id).(interface{ KillAtEvent() }); ok && s.sent {
+			n.KillAtEvent()
+		}
 		return s.heal
 	}
 	s.send(func(env sim.Env) { guest.KillBeforeSync(env, f.BeforeSync) })

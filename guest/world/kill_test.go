@@ -200,3 +200,34 @@ func TestDrawnKillsFindThatUnsyncedDataIsServed(t *testing.T) {
 	require.NotNil(t, failed)
 	assert.Contains(t, failed.Property, "linearizable")
 }
+
+func TestAKillIsAimedAtAnEvent(t *testing.T) {
+	s := openStore(t, "args: -skip-start-sync")
+	var failed *harness.Result
+	for skip := 0; skip < 8 && failed == nil; skip++ {
+		p := interruptCommit(s, Kill{Target: nemesis.Target{Role: nemesis.Emitter}})
+		p.Faults[1].At, p.Faults[1].On = 900*time.Millisecond, nemesis.Trigger{Event: nemesis.AnyEvent, Skip: skip}
+		if r := s.Run(p, harness.Options{}); r.Verdict == checkers.Invalid {
+			failed = &r
+		}
+	}
+	require.NotNil(t, failed, "the program dies between its rename and its next sync, though it does not block there")
+	assert.Regexp(t, `Kill\{n1\} \(right after "rename /?data/#" on n1\)`, reportOf(t, s, failed))
+
+	small, err := s.Shrink(t.Context(), failed, harness.ShrinkOptions{Runs: 1})
+	require.NoError(t, err)
+	assert.Contains(t, small.Plan().String(), `Kill{emitter} right after the next "rename `)
+}
+
+func TestACrashHitsAProgramsSync(t *testing.T) {
+	s := openStore(t, "")
+	for _, point := range []sim.SyncPoint{sim.BeforeSync, sim.InsideSync, sim.AfterSync} {
+		for anySync, want := range map[bool]sim.Outcome{false: sim.OK, true: sim.Info} {
+			p := interruptCommit(s, nemesis.Crash{Target: firstNode, Sync: point, AnySync: anySync})
+			p.Faults[1].At = 900 * time.Millisecond
+			r := s.Run(p, harness.Options{})
+			assert.Equal(t, "valid", r.Line())
+			assert.Equal(t, want, r.History[0].Outcome, "%v, any sync: %v", p.Faults[1], anySync)
+		}
+	}
+}

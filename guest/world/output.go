@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/logline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -205,4 +206,19 @@ func watchDisks(r *harness.Run) (hasFailed func(id sim.NodeID) bool) {
 		}
 	})
 	return func(id sim.NodeID) bool { return count(id).errors > booted[id].errors }
+}
+
+// programEvents are the kinds of guest.Options.Event.
+var programEvents = []string{"accept", "connect", "create", "log", "rename", "sync", "synced"}
+
+// newEventReporter returns the guest.Options.Event of a node. It is nil in runs without aimed faults, which so pay nothing.
+func newEventReporter(r *harness.Run, id sim.NodeID) func(kind, subject string) {
+	if !r.Plan.Aimed() {
+		return nil
+	}
+	return func(kind, subject string) {
+		if r.World.Now() < r.QuietFrom() {
+			r.ReportEvent(id, strings.TrimSpace(kind+" "+logline.Template(subject)))
+		}
+	}
 }

@@ -68,7 +68,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	s := &harness.Scenario{
 		Name: name, Doc: w.describe(),
 		Space: w.faultSpace(), Tail: tail, Names: w.nodeNames(), Digest: inputs.finish(nodes), Programs: *inputs.programs,
-		Facts: []string{"Started", "Ended"}, Memory: shared, Tripwires: w.tripwires(),
+		Facts: []string{"Started", "Ended"}, Events: programEvents, Memory: shared, Tripwires: w.tripwires(),
 		Review: func(t *harness.Tally) []harness.Remark { return w.reviewSweep(t, nodes) },
 		Build:  func(r *harness.Run) { w.buildRun(r, c) },
 		Fits:   w.checkPlan,
@@ -169,6 +169,9 @@ func (w *World) commonFaultSpace() nemesis.Space {
 	lasts := cmp.Or(w.Faults.Time, defaultFaultTime)
 	s.Duration = nemesis.Range[time.Duration]{Min: lasts + w.Faults.Calm, Max: lasts + w.Faults.Calm}
 	s.Calm = w.Faults.Calm
+	if w.Faults.Blind {
+		s.Aim = nemesis.NeverAim
+	}
 	s.Faults = append(s.Faults,
 		nemesis.FaultKind{Kind: "lose_unsynced", Count: nemesis.Range[int]{Min: 1, Max: 4}, Share: sim.Million / 2},
 		nemesis.FaultKind{Kind: "torn_write", Count: nemesis.Range[int]{Min: 1, Max: 3}, Share: sim.Million / 2},
@@ -266,6 +269,7 @@ func (w *World) addNodes(ro *roster, c cluster, bench *maelstrom.Cluster, contac
 		n := &ro.nodes[i]
 		o.Contact = func(peer sim.NodeID) { contact(n.id, peer) }
 		o.Preemption = w.preemptServer(r, n.id)
+		o.Event = newEventReporter(r, n.id)
 		o.LoopbackOnly = func(port uint16) { loopback.add(n.id, port) }
 		o.Line = func(env sim.Env, line string) {
 			n.recordLine(r, line)

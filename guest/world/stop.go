@@ -20,6 +20,7 @@ func init() {
 		Fields: func(f *Stop, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw:   func(f *Stop, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Target = d.Target() },
 		Strike: Stop.inject,
+		Aim:    func(t nemesis.Target, _ *nemesis.Drawing) Stop { return Stop{t} },
 		Late:   true,
 	})
 }

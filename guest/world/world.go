@@ -199,6 +199,8 @@ type Faults struct {
 	ExactTimers bool `yaml:"exact_timers"`
 	// NoPreemption has goroutines switch only when they block or their time slice ends. It implies ExactTimers.
 	NoPreemption bool `yaml:"no_preemption"`
+	// Blind turns automatic aiming off: no seed gets further faults right after syncs, renames, connections or log lines.
+	Blind bool `yaml:"blind"`
 	// LyingSync has every fsync report success at once, though the disk has nothing yet: then what survives a crash is luck. No program can
 	// stand that; it shows whether a test would notice that one forgets to sync.
 	LyingSync bool `yaml:"lying_sync"`

@@ -71,11 +71,11 @@ func (f *injection) describe() string {
 	case f.Moot, how == nemesis.TellAction:
 		return f.step.Text
 	case f.healed != nil && f.healed.At > f.step.At:
-		return fmt.Sprintf("%s until %s", f.Text, f.healed.At)
+		return fmt.Sprintf("%s until %s", f.step.Text, f.healed.At)
 	case f.healed == nil && (how == nemesis.TellCut || f.Kind == "Pause"):
-		return f.Text + " from now on"
+		return f.step.Text + " from now on"
 	}
-	return f.Text
+	return f.step.Text
 }
 
 // describeCrash tells the crash in r.steps[i] with its fault and the next boot.
@@ -88,7 +88,7 @@ func (r *run) describeCrash(i int, faults []*injection) Event {
 		}
 		if r.causesCrash(f, &crash) {
 			f.crashes++
-			text = f.Text + ": " + text
+			text = f.step.Text + ": " + text
 			break
 		}
 		if f.healed != nil && f.healed.At == crash.At && f.healed.N < crash.N && slices.Contains(f.Args, node) {

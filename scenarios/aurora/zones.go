@@ -113,7 +113,7 @@ func (w *watch) watchGaps() {
 func judgeOutages(r *harness.Run) {
 	served := r.Checks.Always(goesOn)
 	for _, e := range r.Plan.Faults {
-		if f, ok := e.Fault.(ZoneOutage); !ok || e.On.Fact != "" || strings.HasPrefix(f.Role, "next ") {
+		if f, ok := e.Fault.(ZoneOutage); !ok || e.On != (nemesis.Trigger{}) || strings.HasPrefix(f.Role, "next ") {
 			continue
 		}
 		alone := func(other nemesis.Event) bool { return other == e || other.Until <= e.At || other.At >= e.Until }

@@ -46,6 +46,7 @@ func init() {
 
 // Syscall performs a system call for a thread. The result is a negated errno on failure. If the call blocks, Resume has the result.
 func (p *Process) Syscall(thread, number uint64, args *[6]uint64) (result int64, blocked bool) {
+	p.maybeDie() // see KillAtEvent
 	c := p.spare
 	if p.spare = nil; c == nil {
 		c = new(call)

@@ -137,6 +137,7 @@ func (f *processFiles) create(place vfs.Place, a volume.Attributes) (*vfs.Node, 
 	n, err := place.Create(a)
 	if err == nil {
 		f.notifyEntry(place, n, linux.IN_CREATE, 0)
+		f.process.reportFileEvent("create", n)
 	}
 	return n, err
 }

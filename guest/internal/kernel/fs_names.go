@@ -148,6 +148,7 @@ func (c *call) rename(source, target pathArgument, flags int32) error {
 	} else if to.Node != nil {
 		c.files.notifyUnlinked(to.Node)
 	}
+	c.reportFileEvent("rename", from.Node)
 	return nil
 }
 

@@ -35,6 +35,7 @@ func (c *call) startSync(node *vfs.Node, start func(done sim.Timer)) *pendingSyn
 	if c.config.LyingSync {
 		c.SetTimer(s.timer, 0)
 		fs.ReportSync(node)
+		c.reportFileEvent("sync", node)
 		return s
 	}
 	// The start of any sync may evict the pages that an earlier one failed to write.
@@ -42,6 +43,7 @@ func (c *call) startSync(node *vfs.Node, start func(done sim.Timer)) *pendingSyn
 	start(s.timer)
 	fs.ReportSync(node)
 	c.files.maps.reloadFailed()
+	c.reportFileEvent("sync", node)
 	return s
 }
 
@@ -60,6 +62,7 @@ func (fs *fileSystem) handleTimer(timer sim.Timer) {
 	if m.process != nil {
 		m.process.files.maps.noteSyncResult(s.node, s.err)
 	}
+	m.reportFileEvent("synced", s.node)
 }
 
 func (c *call) syncDescriptor(dataOnly bool) (int64, error) {

@@ -22,6 +22,8 @@ type Config struct {
 	LoopbackOnly func(port uint16)     // another node was turned away at a port that is bound to a loopback address
 	Unsupported  func(call string)     // a call failed because the simulation lacks it
 	Receive      func(msg sim.Message) // a message has arrived that is no packet
+
+	Event func(kind, subject string) // see guest.Options; may be nil
 }
 
 // Machine is the state that outlives a process: network stacks, files and the page cache.
@@ -38,6 +40,7 @@ type Machine struct {
 	heard    map[sim.NodeID]bool // nodes from which a message has arrived since the process started
 	stopping bool                // a signal was sent, and the supervisor is to wait for Start
 
+	inEvent    bool // see KillAtEvent
 	notified   bool // see IdleUntilNotified
 	signalled  bool // see WasSignalled
 	failedSync bool // see HasFailedSync

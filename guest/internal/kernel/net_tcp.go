@@ -95,6 +95,7 @@ func (s *tcpSocket) accept() (socket, error) {
 	accepted := s.net.newTCPSocket(s.family)
 	accepted.conn, accepted.connected = conn, true
 	accepted.options, accepted.readTimeout, accepted.writeTimeout = s.options, s.readTimeout, s.writeTimeout
+	s.net.machine.ReportEvent("accept", "")
 	return accepted, nil
 }
 
@@ -165,6 +166,7 @@ func (s *tcpSocket) maybeNoteContact() {
 	if s.dialling && s.conn.WasEstablished() {
 		s.dialling = false
 		s.net.noteContact(s.conn.Peer())
+		s.net.machine.ReportEvent("connect", "")
 	}
 }
 
