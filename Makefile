@@ -7,7 +7,7 @@ FUZZTIME ?= 10s
 SEEDS    ?= 1-10000
 
 .PHONY: test long compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld \
-	reach accept shots examples workflows nightly cross-examples found stories benchmarks-run
+	reach accept shots examples workflows nightly cross-examples found exhaustive stories benchmarks-run
 
 # The longest tests: those with very large inputs,
 longest := AMillionOperations MillionSteps LongRunsAreServedByParts StepsOfLargeClustersCostNoMore LongPartitions TwentyClients FortyClients \
@@ -60,12 +60,16 @@ workflows:
 	CGO_ENABLED=0 $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 # The checks that are too slow for each change. They take hours; .github/workflows/nightly.yml runs them side by side.
-nightly: cross-models cross-examples fuzz mutants found stories benchmarks-run
+nightly: cross-models cross-examples fuzz mutants found exhaustive stories benchmarks-run
 
 # Every plan in docs/plans/found still reproduces its bug.
 found:
 	.ci/found
 	$(GO) -C realworld/etcdraft test -count=1 -timeout 1h ./found -all
+
+# Exhaustive searches find the known bugs of storage engines, and complete on correct code.
+exhaustive:
+	.ci/exhaustive
 
 # The recordings with which explanations are tested still match their mutants.
 stories:
