@@ -197,6 +197,15 @@ func TestGroupFaults(t *testing.T) {
 	require.Equal(t, UnknownMemberID, c.heartbeat(3, second))
 }
 
+func TestAssignmentToAFormerMemberRestartsTheRebalance(t *testing.T) {
+	c := newTestCluster(t, Topic{})
+	joined := call[JoinGroupResponse](c, 2, &JoinGroupRequest{
+		Group: "g", SessionTimeout: time.Minute, ProtocolType: "consumer", Protocols: []Named{{Name: "range"}},
+	})
+	stale := &SyncGroupRequest{Membership{"g", joined.MemberID, "", joined.Generation}, []Named{{"gone", []byte("all")}}}
+	require.Equal(t, RebalanceInProgress, call[SyncGroupResponse](c, 2, stale).Err)
+}
+
 func TestStaticMemberFencesItsPredecessor(t *testing.T) {
 	c := newTestCluster(t, Topic{})
 	old := c.joinAlone(2, "", "pod")

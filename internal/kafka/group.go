@@ -225,6 +225,14 @@ func (g *group) describeGeneration(to *member) *JoinGroupResponse {
 // storeAssignments hands the assignments out only once they are committed, so that no two coordinators can hand out
 // different ones for the same generation.
 func (g *group) storeAssignments(assignments []Named) {
+	for _, a := range assignments {
+		// A previous coordinator may have begun a generation of this number with other members. If the leader's request
+		// is a retry from then, the partitions that it gives to those would never be consumed.
+		if _, err := g.findMember(a.Name, ""); err != None {
+			g.startRebalance()
+			return
+		}
+	}
 	for _, m := range g.members {
 		m.assignment, _ = findNamed(assignments, m.id)
 	}
