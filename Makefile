@@ -35,16 +35,16 @@ test: export SEEDBED_SEEDS ?= 1-40
 test: at_once := $(shell [ "$$(getconf _NPROCESSORS_ONLN)" -ge 4 ] || echo -p=4)
 test:
 	CGO_ENABLED=0 $(GO) vet ./...
-	CGO_ENABLED=0 $(GO) test -vet=off $(at_once) -skip '^$(LONGEST)$$' ./scenarios ./cli ./report ./checkers ./guest/... \
+	CGO_ENABLED=0 $(GO) test -vet=off -timeout 40m $(at_once) -skip '^$(LONGEST)$$' ./scenarios ./cli ./report ./checkers ./guest/... \
 		$$($(GO) list ./... | grep -v /internal/compat$$)
 long: packages = $(sort $(dir $(shell grep -rlE '^func $(LONGEST)\b' --include='*_test.go' --exclude-dir=realworld --exclude-dir=testdata .)))
 long:
-	CGO_ENABLED=0 $(GO) test -vet=off -run '^$(LONGEST)$$' ./internal/docs/ $(packages)
-	CGO_ENABLED=0 $(GO) test -vet=off -skip '^$(LONGEST)$$' ./scenarios
+	CGO_ENABLED=0 $(GO) test -vet=off -timeout 40m -run '^$(LONGEST)$$' ./internal/docs/ $(packages)
+	CGO_ENABLED=0 $(GO) test -vet=off -timeout 40m -skip '^$(LONGEST)$$' ./scenarios
 
 # Both releases keep working: programs, command lines, JSON and files.
 compat:
-	CGO_ENABLED=0 $(GO) test ./internal/compat
+	CGO_ENABLED=0 $(GO) test -timeout 40m ./internal/compat
 
 # The linters of .golangci.yml, on code that is newer than the first release. A shallow clone lacks that commit.
 lint:
@@ -89,7 +89,7 @@ vulnerabilities:
 RACE ?= ./...
 race:
 	@if command -v "$$($(GO) env CC)" >/dev/null; then \
-		set -x; SEEDBED_SEEDS=1-4 CGO_ENABLED=1 $(GO) test -race -short -skip '^$(LONGEST)$$' $(RACE); \
+		set -x; SEEDBED_SEEDS=1-4 CGO_ENABLED=1 $(GO) test -race -short -timeout 40m -skip '^$(LONGEST)$$' $(RACE); \
 	elif [ "$$CI" = true ]; then \
 		echo "race: the race detector needs a C compiler, and there is none" >&2; exit 1; \
 	else \

@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/assertions"
 	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/codecover"
 	"github.com/seedbed-sim/seedbed/internal/runlog"
 	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -92,6 +93,17 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	runlog.AnnotateFailures(s)
 	annotateHangs(s)
 	return s, nil
+}
+
+// instrument implements harness.Scenario.Instrument.
+func (w *World) instrument(ctx context.Context, counters *codecover.Counters) (func(*harness.Run), error) {
+	covered := *w
+	covered.counters = counters
+	s, err := covered.Scenario(ctx, io.Discard) // the first build has printed the warnings
+	if err != nil {
+		return nil, err
+	}
+	return s.Build, nil
 }
 
 // cluster is what all runs of a world share.

@@ -26,7 +26,7 @@ type Twin struct {
 const seedbedModule = "github.com/seedbed-sim/seedbed"
 
 // builtinModels are the trees of seedbed's own module that are under test. The others are the testbed.
-var builtinModels = []string{"models", "wal"}
+var builtinModels = []string{"models", "wal", "internal/kafka"}
 
 // BuildTwin needs the binary's source in the module of the working directory. The caller must close the twin.
 func BuildTwin(ctx context.Context, patterns Patterns) (*Twin, error) {

@@ -5,9 +5,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"slices"
-	"strings"
 )
 
 // Summary counts the statements of a profile.
@@ -77,8 +75,12 @@ func (f *file) listUnreached(name string) (list []Function, err error) {
 }
 
 func nameFunction(f *ast.FuncDecl) string {
-	if f.Recv == nil {
-		return f.Name.Name
+	if f.Recv != nil {
+		for n := range ast.Preorder(f.Recv.List[0].Type) { // past a star, and before type parameters
+			if receiver, ok := n.(*ast.Ident); ok {
+				return receiver.Name + "." + f.Name.Name
+			}
+		}
 	}
-	return strings.TrimPrefix(types.ExprString(f.Recv.List[0].Type), "*") + "." + f.Name.Name
+	return f.Name.Name
 }
