@@ -13,3 +13,5 @@ services:
         group: invoices
         guarantee: exactly-once
         ordered: true
+faults:
+  with: [kafka_retention, sync_error, journal_error, disk_full, backlog]

@@ -9,3 +9,5 @@ services:
     topics: {orders: {partitions: 2, feed: 4}, copies: 2}
     pipelines:
       - {from: orders, to: copies, group: relay, guarantee: exactly-once}
+faults:
+  with: [kafka_retention, sync_error, journal_error, disk_full, backlog]

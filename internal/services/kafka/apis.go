@@ -36,7 +36,7 @@ func listAPIs(transactionVersion int) []api {
 		newAPI(0, 4, (*exchange).serveHeartbeat),
 		newAPI(0, 5, (*exchange).serveLeaveGroup),
 		newAPI(0, 5, (*exchange).serveSyncGroup),
-		newAPI(0, 4, (*exchange).serveAPIVersions),
+		newAPI(0, 5, (*exchange).serveAPIVersions),
 		newAPI(0, 7, (*exchange).serveCreateTopics),
 		newAPI(0, 5, (*exchange).serveInitProducerID),
 		newAPI(0, 4, (*exchange).serveOffsetForLeaderEpoch),

@@ -117,11 +117,11 @@ type QuotaThrottle struct {
 }
 
 func (f LostAck) String() string {
-	return fmt.Sprintf("LostAck{%s: %s applied, and answered with %s}", f.Target, countRequests(f.Request, f.Count), f.Answer)
+	return fmt.Sprintf("LostAck{%s: apply %s, and answer %s}", f.Target, countRequests(f.Request, f.Count), f.Answer)
 }
 
 func (f RetriableError) String() string {
-	return fmt.Sprintf("RetriableError{%s: %s refused with %s}", f.Target, countRequests(f.Request, f.Count), f.Code)
+	return fmt.Sprintf("RetriableError{%s: refuse %s with %s}", f.Target, countRequests(f.Request, f.Count), f.Code)
 }
 
 func (f UnknownServerError) String() string {
@@ -131,10 +131,13 @@ func (f UnknownServerError) String() string {
 func (f QuotaThrottle) String() string { return fmt.Sprintf("QuotaThrottle{%s by %v}", f.Target, f.By) }
 
 func countRequests(request string, count int) string {
-	if count == 0 {
+	switch count {
+	case 0:
 		return "each " + request
+	case 1:
+		return "the next " + request
 	}
-	return fmt.Sprint(count, " ", request)
+	return fmt.Sprintf("the next %d %s requests", count, request)
 }
 
 func (f LostAck) limit() int            { return f.Count }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/collect"
@@ -30,7 +29,7 @@ type hop struct {
 	raw        []byte // the produced batch
 	first, end int64  // the fetched offsets; end is also the committed one
 	group      string
-	commit     bool
+	endTxn     *model.EndTxnRequest
 }
 
 func newTrails(r *harness.Run) *trails {
@@ -58,7 +57,7 @@ func (t *trails) noteFetch(x *exchange, q *model.FetchRequest, r *model.FetchRes
 }
 
 func (t *trails) noteEndTxn(x *exchange, q *model.EndTxnRequest) {
-	t.endTxns[q.Txn.Producer] = append(t.endTxns[q.Txn.Producer], t.stamp(x, hop{commit: q.Commit}))
+	t.endTxns[q.Txn.Producer] = append(t.endTxns[q.Txn.Producer], t.stamp(x, hop{endTxn: q}))
 }
 
 func (t *trails) noteCommit(group string, o model.GroupOffset) {
@@ -67,22 +66,25 @@ func (t *trails) noteCommit(group string, o model.GroupOffset) {
 
 // waypoint is one event on a record's way.
 type waypoint struct {
-	step uint64
-	text string
+	step    uint64
+	text    string
+	routine bool // a long way leaves it out first
 }
+
+func (w waypoint) String() string { return fmt.Sprintf("step %d: %s", w.step, w.text) }
 
 type way []waypoint
 
-func (w *way) add(step uint64, format string, args ...any) {
-	*w = append(*w, waypoint{step, fmt.Sprintf(format, args...)})
+func (w *way) add(step uint64, routine bool, format string, args ...any) {
+	*w = append(*w, waypoint{step, fmt.Sprintf(format, args...), routine})
 }
 
 // traceWrite adds how a record or an effect came to be.
 func (t *trails) traceWrite(w *way, o *occurrence) {
 	name, value := t.run.Name, quote(o.text)
 	if o.batch == nil {
-		if w.add(o.step, "%s prints %s", name(o.node), value); o.undoneAt > 0 {
-			w.add(o.undoneAt, "%s has restarted, and its store lacks %s", name(o.node), quote(o.id))
+		if w.add(o.step, false, "%s prints %s", name(o.node), value); o.undoneAt > 0 {
+			w.add(o.undoneAt, false, "%s has restarted, and its store lacks %s", name(o.node), quote(o.id))
 		}
 		return
 	}
@@ -90,33 +92,34 @@ func (t *trails) traceWrite(w *way, o *occurrence) {
 	for _, h := range t.produces[o.partition] {
 		if bytes.Equal(h.raw, o.batch.Raw) {
 			produced = min(produced, h.step)
-			w.add(h.step, "%s produces %s to %s%s", name(h.client), value, name(h.broker), h.describeDisruption())
+			w.add(h.step, h.answer == "" && o.undoneAt > 0, "%s produces %s to %s%s", name(h.client), value, name(h.broker), h.describeDisruption())
 		}
 	}
 	for _, h := range t.endTxns[o.batch.Producer] {
-		if produced < h.step && h.step <= o.step {
-			w.add(h.step, "%s sends EndTxn (%s) to %s%s", name(h.client), nameDecision(h.commit), name(h.broker), h.describeDisruption())
+		if produced < h.step && (h.step <= o.step || h.endTxn.Txn.V2) { // with an epoch per transaction, a later one is a retry
+			w.add(h.step, h.answer == "", "%s sends EndTxn (%s) to %s%s",
+				name(h.client), nameDecision(h.endTxn.Commit), name(h.broker), h.describeDisruption())
 		}
 	}
 	outcome := "committed"
 	if o.undoneAt > 0 {
 		outcome = "aborted"
 	}
-	w.add(o.step, "%s is %s at %v@%d", value, outcome, o.partition, o.position)
+	w.add(o.step, o.undoneAt > 0, "%s is %s at %v@%d", value, outcome, o.partition, o.position)
 }
 
 // traceReads adds the fetches of a record, and the commits that move a group's offset across it.
 func (t *trails) traceReads(w *way, o *occurrence, group string) {
 	for _, h := range t.fetches[o.partition] {
 		if h.first <= o.position && o.position < h.end {
-			w.add(h.step, "%s sends %v to %s", t.run.Name(h.broker), o, t.run.Name(h.client))
+			w.add(h.step, true, "%s sends %v to %s", t.run.Name(h.broker), o, t.run.Name(h.client))
 		}
 	}
 	passed := false
 	for _, h := range t.commits[o.partition] {
 		if h.group == group && (h.end > o.position) != passed {
 			passed = !passed
-			w.add(h.step, "the group %s commits %v@%d", group, o.partition, h.end)
+			w.add(h.step, false, "the group %s commits %v@%d", group, o.partition, h.end)
 		}
 	}
 }
@@ -136,17 +139,21 @@ func (p *pipeline) traceItems(items ...*item) (w way) {
 
 // formatTrail continues the detail of a violation, in the form from which stories and pages take their rows.
 func (p *pipeline) formatTrail(items ...*item) string {
-	const first, last = 3, 9
-	var text strings.Builder
+	const most = 12
 	w := p.traceItems(items...)
-	for i, point := range w {
-		if i < first || i >= len(w)-last {
-			fmt.Fprintf(&text, "\n  step %d: %s", point.step, point.text)
-		} else if i == first {
-			fmt.Fprintf(&text, "\n  (%d more)", len(w)-first-last)
+	omitted := len(w) - most
+	for len(w) > most {
+		i := slices.IndexFunc(w, func(point waypoint) bool { return point.routine })
+		if i < 0 {
+			i = len(w) / 2
 		}
+		w = slices.Delete(w, i, i+1)
 	}
-	return text.String()
+	text := "\n  " + collect.Join(w, "\n  ", waypoint.String)
+	if omitted > 0 {
+		text += fmt.Sprintf("\n  (and %d more)", omitted)
+	}
+	return text
 }
 
 // buildView has the way of each record, for runs that pass too.
@@ -154,7 +161,7 @@ func (p *pipeline) buildView() harness.View {
 	v := harness.View{Name: fmt.Sprintf("%s-pipeline/%d", p.cluster.name, p.index), Doc: fmt.Sprintf("the way of each record of %v", &p.From)}
 	var ways []harness.Pair
 	for _, it := range p.order {
-		points := collect.Join(p.traceItems(it), "; ", func(w waypoint) string { return fmt.Sprintf("step %d: %s", w.step, w.text) })
+		points := collect.Join(p.traceItems(it), "; ", waypoint.String)
 		v.Log, ways = append(v.Log, quote(it.id)), append(ways, harness.Pair{Key: harness.Printable(it.id), Value: points})
 	}
 	v.At = func(n uint64) []harness.Pair {

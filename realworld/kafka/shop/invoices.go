@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"flag"
 	"log"
 	"math/rand/v2"
 	"os"
@@ -9,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
+
+var trustRewind = flag.Bool("trust-rewind", false, "invoices: carry on after a commit that the session reports as aborted")
 
 // runInvoices writes exactly one invoice for each order: a transaction holds both the invoices and the consumed offsets.
 func runInvoices(ctx context.Context) error {
@@ -35,10 +39,14 @@ func writeInvoices(ctx context.Context, session *kgo.GroupTransactSession, order
 	for _, order := range orders {
 		invoices = append(invoices, kgo.KeyStringRecord(string(order.Key), "invoice for "+string(order.Value)))
 	}
-	produced := session.ProduceSync(ctx, invoices...).FirstErr() == nil
+	complete := session.ProduceSync(ctx, invoices...).FirstErr() == nil && isTaxServiceUp()
 	// After an abort, the session rewinds, and polls the same orders again.
-	committed, err := session.End(ctx, kgo.TransactionEndTry(produced && isTaxServiceUp()))
+	committed, err := session.End(ctx, kgo.TransactionEndTry(complete))
 	log.Printf("transaction of %d invoices: committed=%t", len(invoices), committed)
+	if err == nil && complete && !committed && !*trustRewind {
+		// After UNKNOWN_SERVER_ERROR, franz-go v1.22.3 rewinds although an earlier attempt may have committed.
+		return errors.New("the commit is in doubt: restarting from the group's offsets")
+	}
 	return err
 }
 
