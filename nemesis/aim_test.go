@@ -108,6 +108,7 @@ func TestFaultsFollowTheirEvents(t *testing.T) {
 func TestTriggersThatMakeNoSense(t *testing.T) {
 	for want, on := range map[string]Trigger{
 		"on.fact: cannot be combined with event": {Event: "sync", Fact: "Voted"},
+		"on: needs a fact or an event":           {Skip: 1},
 		"on.skip":                                {Event: "sync", Skip: -1},
 		"on.delay: -1s is negative":              {Event: "sync", Delay: -s},
 	} {

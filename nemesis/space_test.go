@@ -23,8 +23,7 @@ import (
 
 func kvSpace() Space {
 	s := DefaultSpace("test/kv")
-	s.Build = "v1"
-	s.Aim = NeverAim // aim_test.go tests the aimed faults
+	s.Build, s.Aim = "v1", NeverAim // aim_test.go tests the aimed faults
 	s.OpKinds = []OpKind{
 		{Kind: "get", Weight: 4, Key: true},
 		{Kind: "put", Weight: 4, Key: true, Value: true},

@@ -27,7 +27,7 @@ func (t *Trigger) fields(c *Codec) {
 			}
 		})
 		if t.Event == "" {
-			c.field("fact", func() {
+			c.maybe("fact", t.Fact != "", func() {
 				if c.text(&t.Fact); t.Fact == "" {
 					c.fail("the fact name is empty")
 				}
@@ -43,6 +43,9 @@ func (t *Trigger) fields(c *Codec) {
 			}
 		})
 	})
+	if c.err == nil && t.Fact == "" && t.Event == "" {
+		c.fail("needs a fact or an event")
+	}
 }
 
 func (t *Trigger) matches(event string) bool {

@@ -30,6 +30,7 @@ var bugs = []bug{
 	{Name: "vr/last-entry-decides", Scenario: "consensus/vr"},
 	{Name: "store/snapshot-synced-late"},
 	{Name: "store/recovered-log-not-synced"},
+	{Name: "store/repair-in-place"},
 	{Name: "raft/removed-member-counts", Scenario: "raft/membership", HandAimed: true},
 	{Name: "wal/segment-of-another-index", Scenario: "disk/wal", HandAimed: true},
 
@@ -37,7 +38,9 @@ var bugs = []bug{
 	{Name: "zab/epoch-before-history", Scenario: "consensus/zab", HeldOut: true},
 	{Name: "store/manifest-in-place", HeldOut: true},
 	{Name: "store/log-removed-early", HeldOut: true},
+	{Name: "store/manifest-removed-first", HeldOut: true},
 	{Name: "raft/new-disk-old-member", Scenario: "raft/membership", HandAimed: true, HeldOut: true},
+	// Not rare, but it shows whether aiming hides an easy bug.
 	{Name: "raft/read-joins-the-question", Scenario: "raft/pipeline", HandAimed: true, HeldOut: true},
 }
 

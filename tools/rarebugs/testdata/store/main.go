@@ -85,6 +85,9 @@ func (s *store) open() {
 	data := string(must(io.ReadAll(s.log)))
 	if valid := s.replay(data); valid < len(data) {
 		log.Printf("dropping a torn tail of %d bytes", len(data)-valid)
+		if *bug == "repair-in-place" {
+			writeFile(s.path("log"), data[:valid])
+		}
 		check(s.log.Truncate(int64(valid)))
 	}
 	if *bug != "recovered-log-not-synced" { // a killed process leaves its last record in the page cache
@@ -134,6 +137,10 @@ func (s *store) compact() {
 	switch generation := strconv.Itoa(s.generation); *bug {
 	case "manifest-in-place":
 		writeFile("manifest", generation)
+	case "manifest-removed-first":
+		writeFile("manifest.tmp", generation)
+		os.Remove("manifest")
+		check(os.Rename("manifest.tmp", "manifest"))
 	case "log-removed-early":
 		writeFile("manifest.tmp", generation)
 		os.Remove(oldLog)
