@@ -90,7 +90,7 @@ func TestOnlyAKillShowsThatUnsyncedDataIsServed(t *testing.T) {
 func isKill(e nemesis.Event) bool { return nemesis.KindName(e.Fault) == "kill" }
 
 func TestKillsLeaveTheRestOfAPlanUnchanged(t *testing.T) {
-	with := &World{Name: "x", Nodes: Count(3), Faults: Faults{With: []string{"stop", "journal_error"}}}
+	with := &World{Name: "x", Nodes: Count(3), Faults: Faults{With: []string{"stop", "journal_error"}, Blind: true}}
 	without := *with
 	without.Faults.Without = []string{"kill"}
 	plansWithKills := 0
