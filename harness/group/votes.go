@@ -54,7 +54,10 @@ func (g *Group) watchVotes() {
 			if m := g.member(s.Node); m.Term() == f.Term && m.(replicated.Voting).Vote() != sim.Nobody {
 				votes.Vote(s.Node, f.Term, m.(replicated.Voting).Vote())
 			}
-			g.seesVote(s.Node, votes)
+			// If syncs take no time, the fact departs in the middle of Start, and the member may not have loaded its term yet.
+			if disk := g.run.Plan.Disk; max(disk.SyncMin, disk.SyncMax) > 0 || g.member(s.Node).Term() > 0 {
+				g.seesVote(s.Node, votes)
+			}
 		}
 	})
 }
