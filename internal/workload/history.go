@@ -3,6 +3,7 @@ package workload
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
@@ -87,7 +88,7 @@ func describeWeakerLevel(w *Selected, h *History) string {
 	}
 	last := weaker[len(weaker)-1]
 	if r := last.Check(h); r.Verdict == checkers.Invalid {
-		return fmt.Sprintf("\nthe run fails the weakest level, %s, too: %s", last.Name, r.Anomaly)
+		return strings.TrimSuffix(fmt.Sprintf("\nthe run fails the weakest level, %s, too: %s", last.Name, r.Anomaly), ": ")
 	}
 	return ""
 }
