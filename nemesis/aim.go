@@ -167,13 +167,12 @@ func (a *aiming) drawWindow(k FaultKind) time.Duration {
 
 // addCrashAfter is crashAfter for an aimed fault. The crash shares its trigger, and so its node.
 func (a *aiming) addCrashAfter(e Event, target Target) {
-	i := slices.IndexFunc(a.space.Faults, func(k FaultKind) bool { return k.Kind == "crash" && k.Count.Max > 0 })
-	if i < 0 || e.Until == 0 || a.space.Exempts("crash", target.Node) {
+	if e.Until == 0 || a.space.Exempts("crash", target.Node) {
 		return
 	}
 	e.Fault = Crash{Target: target, Sync: sim.BeforeSync, AnySync: true}
 	e.On.Delay = min(e.On.Delay+e.Until-e.At, MaxDuration)
-	e.Until = min(e.At+a.space.Faults[i].of(kindOf(e.Fault)).Window.Max, a.plan.Duration)
+	e.Until = min(e.At+kindOf(e.Fault).Usual.Window.Max, a.plan.Duration)
 	a.plan.Faults = append(a.plan.Faults, e)
 }
 
