@@ -121,6 +121,7 @@ SOUND := $(patsubst %,realworld/%.yaml,raftkv/seedbed raftkv/members gateway/see
 SOUND += $(patsubst %,realworld/kafka/%.yaml,ledger outbox invoices payments sarama sarama-transactions kafka-go)
 ETCD  := realworld/etcd/seedbed.yaml realworld/etcd/upgrade.yaml # sound too, but each run takes seconds
 FOUND := $(patsubst %,realworld/%.yaml,engines/badger engines/raftwal engines/rosedb engines/tidwall)
+SOUND += $(patsubst %,realworld/s3/%.yaml,fixed sdks gocloud litestream)
 
 # Some seeds of each example, twice: runs must be equal, and valid where nothing is known to be wrong.
 examples:
