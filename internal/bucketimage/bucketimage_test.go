@@ -16,6 +16,9 @@ func TestObjectsFollowTheirHistory(t *testing.T) {
 	s := objectlog.Scenarios()[0]
 	plan := s.Plan(1)
 	plan.Faults = nil
+	for i := range plan.Ops { // enough for garbage collection
+		plan.Ops[i].Kind, plan.Ops[i].Value = "append", "v"
+	}
 	result, images := Replay(s, plan, harness.Options{})
 	require.Equal(t, s.Run(plan, harness.Options{}).Hash, result.Hash)
 	var seen []string
