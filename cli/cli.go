@@ -173,7 +173,7 @@ it found a failure.`),
 var tasks = []struct{ title, commands string }{
 	{"Get started", "init list try build"},
 	{"Find bugs", "sweep test crashes explore check"},
-	{"Debug a failure", "run shrink verify explain bugreport logs stacks files diff plan trace view state export"},
+	{"Debug a failure", "run shrink verify explain bugreport logs stacks files objects diff plan trace view state export"},
 	{"Use many machines", "campaign worker merge"},
 	{"Measure", "mutants study"},
 	{"Other commands", ""}, // takes the rest
