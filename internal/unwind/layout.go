@@ -29,20 +29,21 @@ func findLayout(m memory) (l layout, err error) {
 		}
 		return at
 	}
-	fields = findFields(m, "parentGoid")
+	fields = findFields(m, "parentGoid", "sched")
 	l.stack, l.sched, l.status, l.id = offset("stack"), offset("sched"), offset("atomicstatus"), offset("goid")
 	l.waitReason, l.stops, l.waiting = offset("waitreason"), offset("trackingSeq"), offset("waiting")
 	l.parent, l.creator = offset("parentGoid"), offset("gopc")
-	fields = findFields(m, "waittail")
+	fields = findFields(m, "waittail", "prev")
 	l.previous, l.nextCase, l.channel = offset("prev"), offset("waitlink"), offset("c")
-	fields = findFields(m, "dataqsiz")
+	fields = findFields(m, "dataqsiz", "sendq")
 	l.buffered, l.capacity, l.senders = offset("qcount"), offset("dataqsiz"), offset("sendq")
 	return l, err
 }
 
 // findFields returns the offsets of all fields of the structure that has an unexported field of this name. Libraries copy the
-// runtime's structures, but then also their layout.
-func findFields(m memory, field string) map[string]uint64 {
+// runtime's structures, but then also their layout. In a large program some number may equal the name's address, so the structure must
+// have the field sibling too.
+func findFields(m memory, field, sibling string) map[string]uint64 {
 	const size, offsetWord = 24, 16 // of abi.StructField: a name, a type, an offset
 	fields := map[string]uint64{}
 	for at := range m.findPointers(string([]byte{0, byte(len(field))}) + field) {
@@ -59,7 +60,7 @@ func findFields(m memory, field string) map[string]uint64 {
 			}
 			last = offset
 		}
-		if _, ok := fields[field]; ok {
+		if fields[field] > 0 && fields[sibling] > 0 {
 			return fields
 		}
 		clear(fields)
