@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -73,7 +74,7 @@ func newController(b *Broker) controller {
 	}, b.applyCommand)}
 }
 
-func (b *Broker) applyCommand(_ sim.Env, e raft.Entry) {
+func (b *Broker) applyCommand(_ sim.Env, e replicated.Entry) {
 	var m Command
 	b.scratch.decodeString(e.Cmd, m.code)
 	b.image.emit = nil

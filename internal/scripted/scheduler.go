@@ -193,7 +193,8 @@ func (s *scheduler) capturePacket(p control.Packet[sim.NodeID]) {
 	if p.From == p.To { // network faults spare a node's messages to itself
 		m.Delays, m.Faults = false, false
 	}
-	options := append(s.options[:0], option{})
+	options := s.options[:0]
+	options = append(options, option{})
 	if m.Faults {
 		options = append(options, option{verb: drop, cost: Budget{Drops: 1}})
 	}

@@ -12,7 +12,7 @@ import (
 	core "github.com/seedbed-sim/seedbed/internal/kafka"
 	"github.com/seedbed-sim/seedbed/internal/monitor"
 	"github.com/seedbed-sim/seedbed/models/kafka"
-	"github.com/seedbed-sim/seedbed/models/raft"
+	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
@@ -117,7 +117,7 @@ func (c *cluster) start(hooks core.Hooks, moreTopics ...kafka.Topic) {
 			r.Disk(s.Node).NextCrash(disksim.LoseAll)
 		}
 	})
-	sim.On(r.World, func(s *sim.Step, _ raft.BecameLeader) { r.SetRole("controller", s.Node) })
+	sim.On(r.World, func(s *sim.Step, _ replicated.BecameLeader) { r.SetRole("controller", s.Node) })
 	sim.On(r.World, func(s *sim.Step, f core.LeadsPartition) {
 		if f.Partition.Topic == topic.Name {
 			r.SetRole("leader", s.Node)
