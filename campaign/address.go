@@ -87,7 +87,8 @@ func (a *address) dial(options ...nats.Option) (*nats.Conn, error) {
 		options = append(options, nats.UserCredentials(a.creds))
 	}
 	if a.tokenTLS {
-		options = append(options, nats.Secure(tokenClientTLS(a.token)))
+		// The handshake derives the key, which takes seconds on a busy machine. The server waits as long.
+		options = append(options, nats.Secure(tokenClientTLS(a.token)), nats.Timeout(30*time.Second))
 	} else if a.ca != "" {
 		options = append(options, nats.RootCAs(a.ca))
 	}
