@@ -78,6 +78,7 @@ stories:
 # Every benchmark still runs.
 benchmarks-run:
 	$(GO) test ./scenarios/... ./checkers ./sim ./guest ./wal ./netsim -run '^$$' -bench . -benchtime 1x -skip 'Gossip/.*/nodes=1000000'
+	$(GO) run ./tools/bench -turns 1 overhead edit
 
 # Known vulnerabilities in dependencies. Without a network, VULNDB may name a copy of the database: file:///DIRECTORY.
 VULNDB ?= https://vuln.go.dev
@@ -153,9 +154,9 @@ fuzz:
 		done; \
 	done
 
-# The benchmarks, beside their baselines. ONLY=TOPIC selects some.
+# The benchmarks, beside their baselines. ONLY=TOPIC selects some, and BENCHFLAGS=-h lists the options.
 bench:
-	$(GO) run ./tools/bench $(ONLY)
+	$(GO) run ./tools/bench $(BENCHFLAGS) $(ONLY)
 
 # No finding in very many seeds of the models that are meant to be right.
 soak:

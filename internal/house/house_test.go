@@ -156,7 +156,7 @@ var rules = []rule{
 	{pkg: "internal/measured", ours: "harness/measure internal/race", others: suites + " github.com/spf13/pflag"},
 	{pkg: "tools/crosshash", ours: "guest/world harness scenarios sim"},
 	{pkg: "tools/cross", ours: "guest/build guest/world"},
-	{pkg: "tools/bench", ours: "internal/cmdline internal/collect"},
+	{pkg: "tools/bench", ours: "internal/cmdline internal/collect internal/preempt nemesis netsim sim"},
 	{pkg: "internal/house"},
 	{pkg: "internal/docs"},
 	{pkg: "internal/compat", ours: "cli"}, // its tests are of programs

@@ -29,6 +29,8 @@ var (
 	ns, us, ms, sec = unit{"ns", 1}, unit{"µs", 1e3}, unit{"ms", 1e6}, unit{"s", 1e9} // of metrics in nanoseconds
 	runsPerSecond   = unit{name: "runs/s"}
 	cpuSeconds      = unit{name: "CPU s"}
+	cpuMs           = unit{"CPU ms", 1e6}
+	megabytes       = unit{"MB", 1e6}
 
 	bareHeap = baseline{"a bare heap", "BareHeap/pending=200 ns/op"}
 )
@@ -126,6 +128,13 @@ var topics = []topic{
 			{name: "Raft servers on 2 workers", metric: "Workers-2 ×one", unit: unit{name: "× 1 worker"}},
 		},
 	},
+	overheadTopic(httpService, raftCluster, mixedKernel),
+	{
+		name:    "edit",
+		probes:  []probe{prepareEditLoop},
+		figures: append(verdictFigures("verdict after an edit", "edited"), verdictFigures("verdict with nothing changed", "unchanged")...),
+	},
+	{name: "cold", probes: []probe{prepareColdStart}, figures: verdictFigures("verdict with empty caches", "cold")},
 }
 
 // consensus measures how fast these protocols run, with all faults and all checks.

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -28,7 +29,11 @@ func main() {
 	flag.DurationVar(&b.each, "benchtime", 400*time.Millisecond, "`time` per benchmark and turn")
 	flag.IntVar(&b.seeds, "seeds", 1000, "`seeds` per worker of the sweeps")
 	flag.IntVar(&b.long, "long", 100_000, "`seeds` of the sweep whose memory is measured, once")
+	flag.IntVar(&b.runs, "runs", 20, "`seeds` per program and turn of the topic overhead")
+	flag.Func("seedbed", "measure this `binary` in the topics sweeps, overhead, edit and cold, instead of building one", binaryFlag(&b.seedbed))
+	flag.Func("against", "compare with this `binary` in the topics overhead, edit and cold", binaryFlag(&b.against))
 	flag.Parse()
+	b.runs = max(b.runs, 1)
 	chosen, err := choose(flag.Args())
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
@@ -47,6 +52,17 @@ func main() {
 		os.Exit(2)
 	}
 	printFigures(chosen.figures, samples)
+}
+
+// binaryFlag stores the absolute path of an executable, which will run in other directories.
+func binaryFlag(path *string) func(string) error {
+	return func(name string) error {
+		found, err := exec.LookPath(name)
+		if err == nil {
+			*path, err = filepath.Abs(found)
+		}
+		return err
+	}
 }
 
 // choose returns the topics of these names as one; all, if there is no name.
@@ -77,7 +93,10 @@ func printFigures(figures []figure, samples []sample) {
 		}
 		low, median, high := summarize(samples, func(s sample) float64 { return s[f.metric] })
 		row := []string{f.name, f.unit.format(median), f.unit.name, f.unit.format(low) + " to " + f.unit.format(high)}
-		if b := f.baseline; b.metric != "" {
+		for _, b := range []baseline{f.baseline, {"the other binary", againstPrefix + f.metric}} {
+			if samples[0][b.metric] == 0 {
+				continue
+			}
 			_, base, _ := summarize(samples, func(s sample) float64 { return s[b.metric] })
 			_, ratio, _ := summarize(samples, func(s sample) float64 { return s[f.metric] / s[b.metric] })
 			row = append(row, fmt.Sprintf("%.2f × %s (%s %s)", ratio, b.name, f.unit.format(base), f.unit.name))

@@ -20,6 +20,9 @@ type bench struct {
 	each        time.Duration // of a benchmark, in each turn
 	seeds, long int           // of sweeps
 	dir         string        // for what is built
+	runs        int           // of a program, in each turn
+	seedbed     string        // the command to measure; empty for this tree's
+	against     string        // another to compare it with; may be empty
 }
 
 // A probe builds what it needs, and returns what measures one turn.
@@ -86,8 +89,11 @@ func (s sample) read(out []byte) {
 	}
 }
 
-// buildCommand builds the command of this tree.
+// buildCommand builds the command of this tree, unless one was given.
 func (b *bench) buildCommand(ctx context.Context) (program string, err error) {
+	if b.seedbed != "" {
+		return b.seedbed, nil
+	}
 	program = filepath.Join(b.dir, "seedbed")
 	_, err = output(ctx, "go", "build", "-o", program, module+"cmd/seedbed")
 	return program, err
