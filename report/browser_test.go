@@ -379,7 +379,8 @@ func TestFailureInBrowser(t *testing.T) {
 		p.until("document.querySelector('#tabs [aria-selected=true]').textContent === 'Steps'")
 
 		look := []float64{p.number("from"), p.number("to")}
-		p.do(chromedp.Navigate("about:blank"), chromedp.Navigate(there))
+		p.navigate("about:blank")
+		p.navigate(there)
 		p.until(`document.documentElement.dataset.state === "ready"`)
 		p.drawn()
 		require.Equal(t, uint64(7), p.selected())

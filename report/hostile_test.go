@@ -9,7 +9,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
@@ -167,7 +166,7 @@ func (p *tab) serve(data []byte, about report.About, watch ...func(r *http.Reque
 	})}
 	go server.Serve(l)
 	p.Cleanup(func() {
-		p.do(chromedp.Navigate("about:blank")) // or what the page still reads would fail, and its console would say so
+		p.navigate("about:blank") // or what the page still reads would fail, and its console would say so
 		server.Close()
 	})
 	return host
@@ -195,7 +194,7 @@ func TestLongRunsAreServedByParts(t *testing.T) {
 		mu.Lock()
 		asked, bytes = 0, 0
 		mu.Unlock()
-		p.do(chromedp.Navigate("http://" + host + "/" + query))
+		p.navigate("http://" + host + "/" + query)
 		p.until(`document.documentElement.dataset.state === "ready"`)
 		mu.Lock()
 		defer mu.Unlock()
@@ -228,7 +227,7 @@ func TestServedWindows(t *testing.T) {
 	h, steps := r.Header(), all(t, r)
 	host := p.serve(data, report.About{Title: "a part"})
 	at := func(query string) {
-		p.do(chromedp.Navigate("http://" + host + "/" + query))
+		p.navigate("http://" + host + "/" + query)
 		p.until(`document.documentElement.dataset.state === "ready"`)
 		p.drawn()
 	}
@@ -285,7 +284,7 @@ func TestStepsThatAreAskedFor(t *testing.T) {
 	h := opened(t, data).Header()
 	host := p.serve(data, report.About{Title: "a part"})
 	at := func(query string) {
-		p.do(chromedp.Navigate("http://" + host + "/" + query))
+		p.navigate("http://" + host + "/" + query)
 		p.until(`document.documentElement.dataset.state === "ready"`)
 		p.drawn()
 	}
@@ -330,7 +329,7 @@ func TestServedPageInBrowser(t *testing.T) {
 	about, err := report.Describe(r)
 	require.NoError(t, err)
 	host := p.serve(data, about)
-	p.do(chromedp.Navigate("http://" + host + "/"))
+	p.navigate("http://" + host + "/")
 	p.until(`document.documentElement.dataset.state === "ready"`)
 	p.tab("Logs")
 	p.until("document.querySelectorAll('.strip td.cell').length > 10")

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
@@ -20,7 +19,7 @@ func (p *tab) openPair(a, b report.Side, missing []report.Fault, apart []trace.A
 	p.Helper()
 	file := filepath.Join(p.TempDir(), "both.html")
 	require.NoError(p, trace.WriteFile(file, func(w io.Writer) error { return report.WritePair(w, a, b, missing, apart) }))
-	p.do(chromedp.Navigate("file://" + file))
+	p.navigate("file://" + file)
 	p.until(`document.documentElement.dataset.state === "ready"`)
 	p.drawn()
 }

@@ -181,6 +181,21 @@ func (p *tab) until(js string) {
 	}
 }
 
+// navigate loads a new document. chromedp.Navigate alone returns too early if the old page updates its URL fragment
+// meanwhile, which it does on a timer.
+func (p *tab) navigate(url string) {
+	p.Helper()
+	eval[bool](p, "window.isOldDocument = true")
+	p.do(chromedp.Navigate(url))
+	isLoaded := chromedp.Evaluate[bool](`!window.isOldDocument && document.readyState === "complete"`)
+	for ; p.ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+		if loaded, err := chromedp.Run(p.ctx, isLoaded); err == nil && loaded { // it fails between two documents
+			return
+		}
+	}
+	p.Fatalf("%s did not load", url)
+}
+
 // drawn waits until all that was asked for is drawn.
 func (p *tab) drawn() {
 	p.Helper()
@@ -240,7 +255,7 @@ func (p *tab) open(data []byte, about report.About) {
 	p.Helper()
 	file := filepath.Join(p.TempDir(), "run.html")
 	require.NoError(p, trace.WriteFile(file, func(w io.Writer) error { return report.Write(w, data, about) }))
-	p.do(chromedp.Navigate("file://" + file))
+	p.navigate("file://" + file)
 	p.until(`document.documentElement.dataset.state === "ready"`)
 	p.drawn()
 }

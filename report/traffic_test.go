@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/emulation"
-	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/wire"
@@ -96,7 +95,7 @@ func TestServedPageShowsMessages(t *testing.T) {
 	server.Config.Handler = handler
 	server.Start()
 	defer server.Close()
-	p.do(chromedp.Navigate(server.URL))
+	p.navigate(server.URL)
 	p.until(`document.documentElement.dataset.state === "ready"`)
 	require.Equal(t, "204 No Content", eval[string](p, "seedbed.run.traffic.messages[2].text"))
 }
