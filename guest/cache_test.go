@@ -28,6 +28,7 @@ func newCachedProgram(t *testing.T) cachedProgram {
 	p := cachedProgram{t.TempDir(), cache.Cache{Dir: t.TempDir()}}
 	t.Setenv(cache.DirVariable, p.cache.Dir)
 	t.Setenv("GOWORK", "")
+	t.Setenv("SEEDBED_OPTIMIZE", "portable") // the JIT caches nothing
 	require.NoError(t, os.WriteFile(filepath.Join(p.dir, "go.mod"), []byte("module hello\n\ngo 1.26\n"), 0o644))
 	require.NoError(t, os.WriteFile(filepath.Join(p.dir, "go.work"), []byte("go 1.26\n\nuse .\n"), 0o644))
 	p.edit(t, `println("hello")`)

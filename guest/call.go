@@ -1,12 +1,5 @@
 package guest
 
-import (
-	"context"
-
-	"github.com/tetratelabs/wazero"
-	"github.com/tetratelabs/wazero/api"
-)
-
 // call is one call that a program's runtime makes to the host: its arguments, most of which point into its memory.
 type call struct {
 	*process
@@ -42,41 +35,19 @@ var hostCalls = []definition{
 	{"can_poll", "I", canPoll},
 }
 
-// calling is the context of a process's calls. That costs less than a value in a context does.
-type calling struct {
-	context.Context
-	process *process
-}
+const wasiModule = "wasi_snapshot_preview1"
 
-// registerHostModule makes functions known to programs, as a module of this name.
-func registerHostModule(ctx context.Context, r wazero.Runtime, module string, list []definition) error {
-	b := r.NewHostModuleBuilder(module)
-	for _, d := range list {
-		types := make([]api.ValueType, len(d.args))
-		for i, a := range d.args {
-			types[i] = api.ValueTypeI32
-			if a == 'L' {
-				types[i] = api.ValueTypeI64
-			}
-		}
-		results := []api.ValueType{api.ValueTypeI32}
-		if d.name == exitCall || d.name == breatheCall {
-			results = nil
-		}
-		// Hooks borrow an import that only snapshots use, because a new one would renumber all functions.
-		servesHooks := d.name == attachCall
-		b.NewFunctionBuilder().WithGoFunction(api.GoFunc(func(ctx context.Context, stack []uint64) {
-			g := ctx.(*calling).process
-			if servesHooks && g.preemptor != nil {
-				stack[0] = g.preemptor.handleHook(int(uint32(stack[0])))
-				return
-			}
-			g.accountForWork()
-			if result := d.do(call{g, stack}); len(stack) > 0 {
-				stack[0] = uint64(result)
-			}
-		}), types, results).Export(d.name)
+var hostModules = map[string][]definition{hostModule: hostCalls, wasiModule: wasiCalls}
+
+// invoke performs a call, and leaves its result in stack[0].
+func (d *definition) invoke(g *process, stack []uint64) {
+	// Hooks borrow an import that only snapshots use, because a new one would renumber all functions.
+	if d.name == attachCall && g.kernel != nil {
+		stack[0] = g.preemptor.handleHook(int(uint32(stack[0])))
+		return
 	}
-	_, err := b.Instantiate(ctx)
-	return err
+	g.accountForWork()
+	if result := d.do(call{g, stack}); len(stack) > 0 {
+		stack[0] = uint64(result)
+	}
 }

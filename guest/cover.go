@@ -4,5 +4,5 @@ import "github.com/seedbed-sim/seedbed/internal/codecover"
 
 // Cover has each process of a program that was built with these counters record its coverage when it ends, for whatever reason.
 func (p *Program) Cover(counters *codecover.Counters) {
-	p.recordCoverage = counters.Locate(p.image.layOutData())
+	p.recordCoverage = counters.Locate(p.image.data)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/guest/wasm"
+	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
 	"github.com/seedbed-sim/seedbed/internal/unwind"
 )
 
@@ -39,7 +39,7 @@ const (
 	roles
 )
 
-var gates = [roles]int{
+var gates = [roles]byte{
 	roleSync: gateSync, roleAtomic: gateSync, roleCall: gateCalls,
 	roleTimer: gateRuntime, roleStatus: gateRuntime, roleExecute: gateRuntime,
 	roleFindWork: gateParked, roleIdle: gateParked, rolePoll: gateParked,
@@ -70,7 +70,6 @@ var syncPrefixes = []string{
 
 // hookTable describes a program's functions, by their index in its code.
 type hookTable struct {
-	hooks   []wasm.Hook
 	roles   []role
 	isUser  []bool        // it is outside the standard library
 	entries [roles]uint64 // of runtimeFunctions
@@ -79,29 +78,25 @@ type hookTable struct {
 func entryOf(function int) uint64 { return uint64(firstFunction+function) << 16 }
 func functionAt(pc uint64) int    { return int(pc>>16) - firstFunction }
 
-// addHooks returns the code section with hooks that call the import host.
-func (i *image) addHooks(code []byte, host int) ([]byte, error) {
-	symbols, err := i.loadSymbols()
-	if err != nil {
-		return nil, err
+// findHooks decides from the program's symbols which functions have a hook.
+func (i *image) findHooks() (err error) {
+	if i.symbols, err = unwind.NewTable(i.data); err != nil {
+		return err
 	}
 	t := &i.hookTable
-	for function := range wasm.Read(code).Number() {
-		f := symbols.DescribeFunction(entryOf(function))
+	for function, body := range i.module.Bodies {
+		f := i.symbols.DescribeFunction(entryOf(function))
 		r := findRole(f)
-		t.hooks, t.roles = append(t.hooks, wasm.Hook{Mask: gates[r]}), append(t.roles, r)
+		i.module.Hooks, t.roles = append(i.module.Hooks, wasm.NewHook(gates[r], body)), append(t.roles, r)
 		t.isUser, t.entries[r] = append(t.isUser, isUserCode(f)), entryOf(function)
 	}
 	for r, name := range runtimeFunctions {
 		if name != "" && t.entries[r] == 0 {
-			return nil, fmt.Errorf("its runtime has no function %s, so its release of Go is not supported", name)
+			return fmt.Errorf("its runtime has no function %s, so its release of Go is not supported", name)
 		}
 	}
-	return wasm.AddHooks(code, t.hooks, i.gateGlobal(), host), nil
+	return nil
 }
-
-// gateGlobal precedes the loop counter.
-func (i *image) gateGlobal() int { return i.globals - 2 }
 
 func isUserCode(f unwind.Frame) bool { return strings.HasSuffix(f.File, ".go") && !f.IsStandard() }
 

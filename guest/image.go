@@ -2,46 +2,34 @@ package guest
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/guest/wasm"
+	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
+	"github.com/seedbed-sim/seedbed/internal/unwind"
 )
 
-// image is a program's file in two parts: code, which is compiled once, and data, which goes into the memory of snapshots. Whenever
-// it has returned to the host, a Go program is nothing but memory and globals, so all globals are exported.
+// image is a program's file in two parts: code, which an engine runs, and data, which goes into the memory of snapshots.
+// Whenever it has returned to the host, a Go program is nothing but memory and globals.
 type image struct {
-	code    []byte
-	data    []segment
-	globals int
-	imports int    // functions that it imports: their numbers come first
-	names   []byte // section of names; see functionNames
-	symbols symbols
+	sections []section // without the data
+	module   wasm.Module
+	entries  map[string]int // the functions of entryPoints
+	data     []byte         // the memory that it starts with, and a page of zeros
+	names    []byte         // section of names; see functionNames
+	symbols  *unwind.Table
 
 	hookTable hookTable
 
 	timeZones string // the zip archive that package guest/build has appended; may be empty
 }
 
-// segment is data that a program has in its memory from the start.
-type segment struct {
-	at   uint32
-	data []byte
+type section struct {
+	id   byte
+	body []byte
 }
 
-// Numbers of WebAssembly's sections.
-const (
-	customSection    = 0
-	importSection    = 2
-	memorySection    = 5
-	globalSection    = 6
-	exportSection    = 7
-	codeSection      = 10
-	dataSection      = 11
-	dataCountSection = 12
-)
+const wasmHeader = "\x00asm\x01\x00\x00\x00"
 
 // firstFunction is the address that Go's linker gives the first function.
 const firstFunction = 0x1000
@@ -55,61 +43,70 @@ func newImage(file []byte) (i *image, err error) {
 			i, err = nil, errShort // a reader has met the end
 		}
 	}()
-	const header = 8
-	if len(file) < header || string(file[:4]) != "\x00asm" {
+	file, ok := bytes.CutPrefix(file, []byte(wasmHeader))
+	if !ok {
 		return nil, errors.New("it is not a WebAssembly module")
 	}
-	i = &image{code: slices.Clone(file[:header])}
-	breathe, attach, memory := 0, 0, 0
-	if i.data, err = findSegments(wasm.Read(file[header:])); err != nil {
-		return nil, err
+	i = &image{entries: map[string]int{}}
+	for r := wasm.Read(slices.Clip(file)); len(r.Rest()) > 0 && err == nil; {
+		err = i.addSection(section{r.Byte(), r.Bytes(r.Number())})
 	}
-	i.names = findNames(wasm.Read(file[header:]))
-	for r := wasm.Read(file[header:]); len(r.Rest()) > 0; {
-		id := r.Byte()
-		body := r.Bytes(r.Number())
-		switch id {
-		case customSection:
-			if section := wasm.Read(body); string(section.Bytes(section.Number())) == "seedbed.zoneinfo" {
-				i.timeZones = string(section.Rest())
-				continue
-			}
-		case dataCountSection, dataSection:
-			continue
-		case importSection:
-			imports := readImports(wasm.Read(body))
-			if attach = slices.Index(imports, hostModule+"."+attachCall); attach < 0 {
-				return nil, errors.New("this version of seedbed has not built it")
-			}
-			i.imports, breathe = len(imports), slices.Index(imports, hostModule+"."+breatheCall)
-		case globalSection:
-			body = withGateAndCounter(wasm.Read(body))
-			i.globals = wasm.Read(body).Number()
-		case memorySection:
-			memory = initialMemory(wasm.Read(body))
-		case codeSection:
-			if caller := findUnresolvedCall(wasm.Read(body), i.imports); caller >= 0 {
-				return nil, &unresolvedError{i.functionNames()[caller]}
-			}
-			if body, err = i.addHooks(wasm.Improve(body, memory, breathe, i.globals-1), attach); err != nil {
-				return nil, err
-			}
-		case exportSection:
-			resume := slices.Index(i.functionNames(), resumePoint)
-			if resume < 0 {
-				return nil, errors.New("its functions have no names")
-			}
-			body = extendExports(wasm.Read(body), i.globals, i.imports+resume)
-		}
-		i.code = append(i.code, id)
-		i.code = binary.AppendUvarint(i.code, uint64(len(body)))
-		i.code = append(i.code, body...)
+	if err == nil {
+		err = i.findFunctions()
 	}
-	if i.imports == 0 {
-		return nil, errors.New("it is not a Go program")
+	if err == nil {
+		err = i.findHooks()
 	}
-	return i, nil
+	return i, err
 }
+
+func (i *image) addSection(s section) (err error) {
+	r := wasm.Read(s.body)
+	switch s.id {
+	case wasm.DataCountSection:
+		return nil
+	case wasm.DataSection:
+		i.data, err = layOutData(r, i.module.Memory)
+		return err
+	case wasm.CustomSection:
+		switch string(r.Bytes(r.Number())) {
+		case "name":
+			i.names = s.body
+		case "seedbed.zoneinfo":
+			i.timeZones = string(r.Rest())
+			return nil
+		}
+	}
+	i.module.AddSection(s.id, r)
+	i.sections = append(i.sections, s)
+	return nil
+}
+
+// findFunctions finds those that connect the program to the host.
+func (i *image) findFunctions() error {
+	m := &i.module
+	m.Gate, m.Counter = m.Globals, m.Globals+1
+	m.HookHost, m.Breathe = slices.Index(m.Imports, hostModule+"."+attachCall), slices.Index(m.Imports, hostModule+"."+breatheCall)
+	if len(m.Imports) == 0 {
+		return errors.New("it is not a Go program")
+	}
+	if m.HookHost < 0 {
+		return errors.New("this version of seedbed has not built it")
+	}
+	names := i.functionNames()
+	for _, name := range entryPoints {
+		if i.entries[name] = slices.Index(names, name); i.entries[name] < 0 {
+			return errors.New("its functions have no names")
+		}
+	}
+	if caller := findUnresolvedCall(m); caller >= 0 {
+		return &unresolvedError{names[caller]}
+	}
+	return nil
+}
+
+// countGlobals includes the gate and the counter.
+func (i *image) countGlobals() int { return i.module.Counter + 1 }
 
 // unresolvedError names a function that calls one without a body.
 type unresolvedError struct{ caller string }
@@ -119,27 +116,20 @@ func (e *unresolvedError) Error() string {
 		"for Linux has; replace that code in a file with the build tag seedbed"
 }
 
-// findUnresolvedCall returns the number of the first function in a code section that calls an undefined symbol, or -1. Go's linker gives
+// findUnresolvedCall returns the number of the first function that calls an undefined symbol, or -1. Go's linker gives
 // such a symbol the address 0, and so writes a negative index. Read without its sign, that is another function in a large program.
-func findUnresolvedCall(r *wasm.Reader, imports int) int {
+func findUnresolvedCall(m *wasm.Module) int {
 	const constant32, callFunction = 0x41, 0x10
-	index := imports - firstFunction
+	index := len(m.Imports) - firstFunction
 	call := []byte{constant32, 0, callFunction, byte(index) | 0x80, byte(index>>7) & 0x7f}
-	for function := range r.Number() {
-		if bytes.Contains(r.Bytes(r.Number()), call) {
-			return function
-		}
-	}
-	return -1
+	return slices.IndexFunc(m.Bodies, func(body []byte) bool { return bytes.Contains(body, call) })
 }
 
 // unchangedBytes is how much of a program's memory is as in its file, from the beginning on. Go puts what never changes before all variables:
 // tables of functions, types and texts, which are more than half of what a program has when it starts.
 func (i *image) unchangedBytes(memory []byte) int {
 	first := make([]byte, len(memory))
-	for _, part := range i.data {
-		copy(first[part.at:], part.data)
-	}
+	copy(first, i.data)
 	n := 0
 	for n < len(memory) && bytes.Equal(first[n:n+pageSize], memory[n:n+pageSize]) {
 		n += pageSize
@@ -149,87 +139,25 @@ func (i *image) unchangedBytes(memory []byte) int {
 
 // Functions that a program has: one starts it, and the other resumes it after it has returned to the host.
 const (
-	entryPoint  = "_start"
+	entryPoint  = "_rt0_wasm_wasip1"
 	resumePoint = "wasm_pc_f_loop"
 )
 
-// findSegments reads the data ahead of the code, whose hooks depend on the symbols in it.
-func findSegments(sections *wasm.Reader) ([]segment, error) {
-	for len(sections.Rest()) > 0 {
-		if id, body := sections.Byte(), sections.Bytes(sections.Number()); id == dataSection {
-			return readSegments(wasm.Read(body))
-		}
-	}
-	return nil, nil
-}
+var entryPoints = []string{entryPoint, resumePoint}
 
-func readSegments(r *wasm.Reader) ([]segment, error) {
+// layOutData reads the data section of a program that starts with so many bytes of memory.
+func layOutData(r *wasm.Reader, memory int) ([]byte, error) {
 	const active, constant = 0, 0x41
-	list := make([]segment, r.Number())
-	for i := range list {
+	data, end := make([]byte, min(memory, MostMemory)+pageSize), 0 // the part that stays zero takes no memory
+	for range r.Number() {
 		if r.Byte() != active || r.Byte() != constant {
 			return nil, errors.New("a data segment has no constant address")
 		}
-		list[i].at = uint32(r.Signed())
-		r.Byte() // the end of the place
-		list[i].data = r.Bytes(r.Number())
+		at := int(uint32(r.Signed()))
+		r.Byte() // the end of the address
+		end = max(end, at+copy(data[at:], r.Bytes(r.Number())))
 	}
-	return list, nil
-}
-
-// findNames returns the section with the names of functions, or nil.
-func findNames(sections *wasm.Reader) []byte {
-	for len(sections.Rest()) > 0 {
-		id, body := sections.Byte(), sections.Bytes(sections.Number())
-		if r := wasm.Read(body); id == customSection && string(r.Bytes(r.Number())) == "name" {
-			return body
-		}
-	}
-	return nil
-}
-
-// readImports lists a program's imports as module.name. Go imports nothing but functions.
-func readImports(r *wasm.Reader) (names []string) {
-	for range r.Number() {
-		names = append(names, string(r.Bytes(r.Number()))+"."+string(r.Bytes(r.Number())))
-		r.Byte()
-		r.Number()
-	}
-	return names
-}
-
-// withGateAndCounter adds the global that enables hooks, and the one that loops count down.
-func withGateAndCounter(r *wasm.Reader) []byte {
-	const integer32, mutable, constant32, end = 0x7f, 1, 0x41, 0x0b
-	section := binary.AppendUvarint(nil, uint64(r.Number()+2))
-	section = append(section, r.Rest()...)
-	return append(section, integer32, mutable, constant32, 0, end, integer32, mutable, constant32, 1, end)
-}
-
-// initialMemory is how many bytes a program has from its start.
-func initialMemory(r *wasm.Reader) int {
-	r.Number() // one memory
-	r.Byte()   // whether there is a most
-	return r.Number() * pageSize
-}
-
-// globalName is what a global is exported as.
-func globalName(i int) string { return fmt.Sprintf("global%d", i) }
-
-// extendExports adds all globals, and the function that resumes the program.
-func extendExports(r *wasm.Reader, globals, resume int) []byte {
-	const function, global = 0, 3
-	section := binary.AppendUvarint(nil, uint64(r.Number()+globals+1))
-	section = append(section, r.Rest()...)
-	export := func(name string, kind byte, index int) {
-		section = append(binary.AppendUvarint(section, uint64(len(name))), name...)
-		section = binary.AppendUvarint(append(section, kind), uint64(index))
-	}
-	for i := range globals {
-		export(globalName(i), global, i)
-	}
-	export(resumePoint, function, resume)
-	return section
+	return data[:end+pageSize], nil // the linker omits zeros at the end
 }
 
 // functionNames are the names of the program's functions, in order, without those that it imports.
@@ -247,7 +175,7 @@ func (i *image) functionNames() (names []string) {
 		for range part.Number() {
 			index := part.Number()
 			name := string(part.Bytes(part.Number()))
-			if index >= i.imports {
+			if index >= len(i.module.Imports) {
 				names = append(names, name)
 			}
 		}

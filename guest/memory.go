@@ -10,6 +10,11 @@ import (
 // pageSize is the unit in which memory grows.
 const pageSize = 1 << 16
 
+type segment struct {
+	at   uint32
+	data []byte
+}
+
 // memory is what one process after the other has for its own: address space for all that it may ever use, so that it stays where it is
 // when it grows. The system gives pages when they are first touched, which costs more than copying them does, so memory is used again.
 type memory struct {

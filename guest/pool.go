@@ -1,7 +1,6 @@
 package guest
 
 import (
-	"context"
 	"os"
 	"sync"
 )
@@ -36,7 +35,7 @@ func (p *pool) put(in *instance) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if in.used > mostKept || len(p.free) >= mostFree {
-		_ = in.module.Close(context.Background())
+		in.close()
 		return
 	}
 	p.free = append(p.free, in)
@@ -63,10 +62,13 @@ func (p *pool) file() *os.File {
 	return p.shared
 }
 
-// close gives the shared memory back to the system. Instances end with their runtime.
+// close gives the shared memory back to the system.
 func (p *pool) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	for _, in := range p.free {
+		in.close()
+	}
 	p.free = nil
 	if p.shared != nil {
 		_ = p.shared.Close()

@@ -3,6 +3,7 @@ package guest
 import (
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
 	"github.com/seedbed-sim/seedbed/internal/interleave"
 	"github.com/seedbed-sim/seedbed/internal/preempt"
 )
@@ -36,19 +37,13 @@ const (
 	goroutineGlobal = 2
 )
 
-// Results of a hook.
-const (
-	proceed = iota
-	jumped
-)
-
 // startPreemption enables the hooks if the node has a schedule.
 func (g *process) startPreemption() {
 	if g.options.Preemption == nil {
 		return
 	}
 	if g.instance.sites == nil {
-		g.instance.sites = newSiteCache(g.program.image.symbols.table)
+		g.instance.sites = newSiteCache(g.program.image.symbols)
 	}
 	g.preemptor = &preemptor{
 		process: g, policy: g.options.Preemption.StartProcess(g.kernel),
@@ -70,7 +65,7 @@ func (p *preemptor) updateGate() {
 			gate |= gateCalls
 		}
 	}
-	p.instance.globals[p.program.image.gateGlobal()].Set(uint64(gate))
+	p.instance.globals[p.program.image.module.Gate].Set(uint64(gate))
 }
 
 func (p *preemptor) handleHook(function int) uint64 {
@@ -96,7 +91,7 @@ func (p *preemptor) handleHook(function int) uint64 {
 	default:
 		return p.maybePreempt(function)
 	}
-	return proceed
+	return wasm.Proceed
 }
 
 func (p *preemptor) trackStatus(g interleave.Handle, from, to uint32) {
@@ -121,23 +116,23 @@ func (p *preemptor) maybePreempt(function int) uint64 {
 	if p.pointsLeft--; p.pointsLeft == 0 {
 		p.updateGate()
 	}
-	caller, entry, hook := p.readWord(0), entryOf(function), &p.table.hooks[function]
+	caller, entry, hook := p.readWord(0), entryOf(function), &p.program.image.module.Hooks[function]
 	if !p.table.isUserPC(caller) {
-		return proceed
+		return wasm.Proceed
 	}
 	if p.memory.read64(p.sp-8) == entry { // the runtime restarts the function, after a switch or on a larger stack
 		p.memory.write64(p.sp-8, 0)
-		return proceed
+		return wasm.Proceed
 	}
 	g := p.runningGoroutine()
 	if uint64(g) != p.instance.globals[goroutineGlobal].Get() { // on the system stack
-		return proceed
+		return wasm.Proceed
 	}
 	if !p.reachPoint(interleave.Handle(g), p.sites.findCall(caller, entry), uint32(p.readWord(1))) {
-		return proceed
+		return wasm.Proceed
 	}
 	if p.table.roles[function] == roleAtomic { // the stub has no map of its pointer arguments, but its target has
-		entry = entryOf(hook.Callee - p.program.image.imports)
+		entry = entryOf(hook.Callee - len(p.program.image.module.Imports))
 	}
 	if !hook.IsClosure { // the garbage collector would follow a stale pointer
 		p.instance.globals[contextGlobal].Set(0)
@@ -152,13 +147,13 @@ func (p *preemptor) maybePark(g interleave.Handle) uint64 {
 	p.timerFired = false
 	caller, schedule := p.readWord(0), p.table.entries[roleSchedule]
 	if functionAt(caller) != functionAt(schedule) {
-		return proceed
+		return wasm.Proceed
 	}
 	if cause := p.policy.Dequeue(g); cause != "" {
 		p.reachPoint(g, p.findWakeSite(p.sites.symbols.ReadRegisters(p.memory, uint64(g)), cause), 0)
 	}
 	if !p.policy.Park(g) {
-		return proceed
+		return wasm.Proceed
 	}
 	return p.jumpTo(schedule, p.sp+p.sites.findFrameSize(caller))
 }
@@ -193,5 +188,5 @@ func (p *preemptor) returnWords(words ...uint64) uint64 {
 func (p *preemptor) jumpTo(pc uint64, sp uint32) uint64 {
 	p.memory.write64(sp-8, pc)
 	p.instance.globals[stackGlobal].Set(uint64(sp))
-	return jumped
+	return wasm.Jumped
 }

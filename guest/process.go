@@ -2,7 +2,6 @@ package guest
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -18,7 +17,6 @@ import (
 type process struct {
 	options  *Options
 	program  *Program
-	context  context.Context // of its calls
 	instance *instance
 	memory   view
 	kernel   *kernel.Process // nil while a snapshot is made
@@ -72,7 +70,7 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 			running.reseedRuntime()
 		}
 	})
-	_, err := g.instance.module.ExportedFunction(resumePoint).Call(g.context)
+	err := g.instance.executor.run(g, resumePoint)
 	g.maybeEnd()
 	if len(output.begun) > 0 {
 		output.finishLine()

@@ -83,9 +83,6 @@ func (g *process) runUpToJoin() error {
 	if err := g.loadInstance(nil); err != nil {
 		return err
 	}
-	for _, part := range g.program.image.data {
-		g.memory.write(part.at, part.data)
-	}
-	_, err := g.instance.module.ExportedFunction(entryPoint).Call(g.context)
-	return err
+	g.memory.write(0, g.program.image.data)
+	return g.instance.executor.run(g, entryPoint)
 }

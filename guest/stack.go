@@ -4,40 +4,12 @@ import (
 	"bytes"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/internal/unwind"
 )
 
 const stackGlobal = 0 // has the stack pointer
-
-// symbols are read once per program.
-type symbols struct {
-	once  sync.Once
-	table *unwind.Table
-	err   error
-}
-
-func (i *image) loadSymbols() (*unwind.Table, error) {
-	i.symbols.once.Do(func() {
-		i.symbols.table, i.symbols.err = unwind.NewTable(i.layOutData())
-	})
-	return i.symbols.table, i.symbols.err
-}
-
-// layOutData returns the memory that a program starts with.
-func (i *image) layOutData() []byte {
-	size := 0
-	for _, part := range i.data {
-		size = max(size, int(part.at)+len(part.data))
-	}
-	data := make([]byte, size+pageSize) // the linker omits zeros at the end
-	for _, part := range i.data {
-		copy(data[part.at:], part.data)
-	}
-	return data
-}
 
 // SetHooks implements unwind.Target.
 func (n *node) SetHooks(h *unwind.Hooks) { n.hooks = h }
@@ -47,32 +19,24 @@ func (n *node) Suspend() (*unwind.Process, error) {
 	if n.process == nil || n.process.kernel == nil || n.process.exited {
 		return nil, nil
 	}
-	return n.process.suspend()
+	return n.process.suspend(), nil
 }
 
-func (g *process) suspend() (*unwind.Process, error) {
-	table, err := g.program.image.loadSymbols()
-	if err != nil {
-		return nil, err
-	}
-	p := &unwind.Process{Table: table, Memory: g.memory, SP: uint64(uint32(g.instance.globals[stackGlobal].Get()))}
+func (g *process) suspend() *unwind.Process {
+	p := &unwind.Process{Table: g.program.image.symbols, Memory: g.memory, SP: uint64(uint32(g.instance.globals[stackGlobal].Get()))}
 	if g.kernel != nil {
 		p.Running, p.Describe = uint64(g.memory.read32(g.memory.read32(g.shared+runningOffset))), g.kernel.DescribeDescriptor
 	}
-	return p, nil
+	return p
 }
 
 // findCallSite returns the file and line of the system call in progress, outside the standard library. In a dependency that is
 // mostly a thin wrapper, so the next files that led there follow it.
 func (g *process) findCallSite() string {
-	p, err := g.suspend()
-	if err != nil {
-		return "" // the program has no symbols
-	}
 	const mostFiles = 3
 	var positions []string
 	previous := ""
-	for _, f := range p.CallStack() {
+	for _, f := range g.suspend().CallStack() {
 		if f.IsStandard() || strings.HasPrefix(f.Function, "golang.org/x/sys/") || f.File == previous {
 			continue
 		}
@@ -88,12 +52,10 @@ func (g *process) findCallSite() string {
 func (g *process) describeEndless(err error) string {
 	const mostFrames = 12
 	var stack unwind.Stack
-	switch p, _ := g.suspend(); {
-	case p == nil:
-	case g.dumped:
+	if p := g.suspend(); g.dumped {
 		stack = p.ReadGoroutine(uint64(g.culprit)).Stack
-	default:
-		stack = p.LoopStack(slices.Index(g.program.image.functionNames(), findInterrupted(err)))
+	} else {
+		stack = p.LoopStack(g.instance.executor.findInterrupted(err))
 	}
 	if len(stack) == 0 {
 		return "an unknown function"
@@ -105,18 +67,6 @@ func (g *process) describeEndless(err error) string {
 	return stack[:min(len(stack), mostFrames)].String()
 }
 
-// findInterrupted returns the function that made the call of the host which ended the program.
-func findInterrupted(err error) string {
-	const caller = 2 // after a title, and the call itself
-	_, trace, _ := strings.Cut(err.Error(), "wasm stack trace:")
-	lines := strings.Split(trace, "\n")
-	if len(lines) <= caller {
-		return ""
-	}
-	name, _, _ := strings.Cut(strings.TrimSpace(lines[caller]), "(")
-	return strings.TrimPrefix(name, ".")
-}
-
 // reportExit tells the hooks that the process ends.
 func (g *process) reportExit() {
 	defer func() { g.exited = true }()
@@ -124,8 +74,8 @@ func (g *process) reportExit() {
 		return
 	}
 	exit := unwind.Exit{Deadlocked: strings.HasSuffix(g.why, "deadlock!")}
-	if p, _ := g.suspend(); p != nil && g.doomed != 0 {
-		exit.Endless = p.ReadGoroutine(uint64(g.culprit)).ID
+	if g.doomed != 0 {
+		exit.Endless = g.suspend().ReadGoroutine(uint64(g.culprit)).ID
 	}
 	g.hooks.Exit(exit)
 }

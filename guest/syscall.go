@@ -103,7 +103,7 @@ func (a addressSpace) Grow(length uint64) (address uint64, ok bool) {
 	if length > a.Limit()-a.Size() {
 		return 0, false
 	}
-	pages, ok := a.instance.module.Memory().Grow(uint32((length + pageSize - 1) / pageSize))
+	pages, ok := a.instance.executor.Grow(uint32((length + pageSize - 1) / pageSize))
 	return uint64(pages) * pageSize, ok
 }
 

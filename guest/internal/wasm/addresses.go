@@ -19,7 +19,7 @@ const fixed = number
 func (f *function) findAddresses() {
 	a := &f.addresses
 	*a = addresses{pending: a.pending[:0]}
-	if f.steady == 0 {
+	if f.steady == 0 || f.keepsAddresses {
 		return
 	}
 	for i := f.steady; i < len(f.code); i++ {

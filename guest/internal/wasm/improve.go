@@ -1,5 +1,6 @@
-// Package wasm makes the code of Go programs faster before it is compiled. wazero's compiler translates instruction by instruction, and
-// improves little. Go's leaves that to whoever compiles its WebAssembly. What a program does stays the same.
+// Package wasm prepares the WebAssembly of Go programs for either engine. Improve optimizes it for wazero, whose own
+// compiler improves little, and Module translates it to x86-64 for package jit. Both count work in the same places, so
+// a program's run is the same. It handles only the output of Go's compiler and assembler.
 package wasm
 
 import "encoding/binary"
@@ -7,10 +8,20 @@ import "encoding/binary"
 // Improve returns a section of code that does the same in less time, for a program that has so many bytes of memory at its start. Its loops
 // count a global down, and call a function whenever that is 0: counter and breathe are their numbers.
 func Improve(section []byte, memory, breathe, counter int) []byte {
+	f := function{memory: memory, breathe: breathe, counter: counter}
+	return f.rewriteSection(section)
+}
+
+// CountWork is Improve with every bounds check left in place. The other passes remain: they define where work is counted.
+func CountWork(section []byte, breathe, counter int) []byte {
+	f := function{breathe: breathe, counter: counter, keepsAddresses: true}
+	return f.rewriteSection(section)
+}
+
+func (f *function) rewriteSection(section []byte) []byte {
 	r := Reader{section}
 	functions := r.Number()
 	out := binary.AppendUvarint(make([]byte, 0, len(section)*5/4), uint64(functions))
-	f := function{memory: memory, breathe: breathe, counter: counter}
 	for range functions {
 		f.improve(Reader{r.Bytes(r.Number())})
 		out = binary.AppendUvarint(out, uint64(len(f.declared)+len(f.out)))
@@ -22,6 +33,7 @@ func Improve(section []byte, memory, breathe, counter int) []byte {
 // function is the one that is being improved.
 type function struct {
 	memory, breathe, counter int
+	keepsAddresses           bool
 
 	declared  []byte // variables, as they are written
 	variables int    // with the argument

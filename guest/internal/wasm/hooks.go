@@ -2,18 +2,22 @@ package wasm
 
 import "encoding/binary"
 
-// Hook describes the entry of one function, for AddHooks.
+// Hook describes the entry of one function.
 type Hook struct {
-	Mask int // the bits of the gate that enable the hook; 0 for no hook
-
-	// AddHooks sets these for each function that has a hook.
+	Mask      byte // the bits of the gate that enable the hook; 0 for no hook
 	IsClosure bool // it reads Go's context register
 	Callee    int  // the last function that it calls directly
 }
 
+// Results of a hook.
+const (
+	Proceed  = iota // the function runs
+	Jumped          // WebAssembly's stack unwinds, and the program continues at the address below Go's stack pointer
+	Returned        // the host has done the function's work, and has popped its return address
+)
+
 // AddHooks returns a section of code whose functions call the host on entry, while the global gate has a bit of their
-// mask. The function host gets their index in hooks. If it returns 1, WebAssembly's stack unwinds, and the program
-// continues at the address below Go's stack pointer. Hooks neither touch memory nor count as work.
+// mask. The function host gets their index in hooks. Hooks neither touch memory nor count as work.
 func AddHooks(section []byte, hooks []Hook, gate, host int) []byte {
 	r := Reader{section}
 	functions := r.Number()
@@ -23,12 +27,8 @@ func AddHooks(section []byte, hooks []Hook, gate, host int) []byte {
 		code := Reader{body}
 		var hook []byte
 		if hooks[i].Mask != 0 {
-			for range code.Number() { // declarations of variables
-				code.Number()
-				code.Byte()
-			}
-			hooks[i].inspectCode(code)
-			hook = encodeHook(i, hooks[i].Mask, gate, host)
+			code.skipLocals()
+			hook = encodeHook(i, int(hooks[i].Mask), gate, host)
 		}
 		out = binary.AppendUvarint(out, uint64(len(body)+len(hook)))
 		out = append(append(append(out, body[:len(body)-len(code.rest)]...), hook...), code.rest...)
@@ -36,15 +36,26 @@ func AddHooks(section []byte, hooks []Hook, gate, host int) []byte {
 	return out
 }
 
-func (h *Hook) inspectCode(r Reader) {
+func (r *Reader) skipLocals() {
+	for range r.Number() {
+		r.Number()
+		r.Byte()
+	}
+}
+
+// NewHook describes a function with the given body.
+func NewHook(mask byte, body []byte) Hook {
 	const contextGlobal = 1
+	h, r := Hook{Mask: mask}, Reader{body}
+	r.skipLocals()
 	var in instruction
-	for len(r.rest) > 0 {
+	for mask != 0 && len(r.rest) > 0 {
 		if r.instruction(&in); in.code == callFunction {
 			h.Callee = in.operand
 		}
 		h.IsClosure = h.IsClosure || in.is(globalGet, contextGlobal)
 	}
+	return h
 }
 
 // encodeHook puts the call in an else, which wazero moves out of the hot path.
@@ -55,7 +66,7 @@ func encodeHook(index, mask, gate, host int) (code []byte) {
 		constant(constant32, 0), plain(equal32, ifBlock, noResult, elseBlock),
 		variable(localGet, number), plain(branchIf, 0), // the function is being resumed, not entered
 		constant(constant32, index), variable(callFunction, host),
-		plain(ifBlock, noResult, constant32, 1, returns, endBlock, endBlock),
+		plain(localTee, number, ifBlock, noResult, localGet, number, constant32, 1, and32, returns, endBlock, endBlock),
 	} {
 		code = in.appendTo(code)
 	}

@@ -151,12 +151,8 @@ func (f *function) keepChecks() {
 func (f *function) writeTable() {
 	t := &f.table
 	f.maybeCheck(stack, f.addresses.reach[stack])
-	t.entries = t.entries[:0]
-	for n, label := range t.labels {
-		if label > 0 && t.entered[label] && label != t.labels[n-1] {
-			t.entries = append(t.entries, n)
-			f.open[len(f.open)-1-label].known &= f.known
-		}
+	for _, n := range t.findEntries() {
+		f.open[len(f.open)-1-t.labels[n]].known &= f.known
 	}
 	if len(t.entries) > 0 {
 		f.writeIfFrom(t.entries[0])

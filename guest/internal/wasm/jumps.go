@@ -77,3 +77,14 @@ func (f *function) aimJumps() {
 		}
 	}
 }
+
+// findEntries fills in the table's entries, and returns them.
+func (t *table) findEntries() []int {
+	t.entries = t.entries[:0]
+	for n, label := range t.labels {
+		if t.at > 0 && label > 0 && t.entered[label] && label != t.labels[n-1] {
+			t.entries = append(t.entries, n)
+		}
+	}
+	return t.entries
+}

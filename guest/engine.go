@@ -1,0 +1,65 @@
+package guest
+
+import (
+	"fmt"
+	"os"
+)
+
+// engine executes a program's WebAssembly. A run is the same on every engine.
+type engine interface {
+	// newExecutor returns an executor that sizes its memory with Reallocate.
+	newExecutor(m *memory) (executor, error)
+	close() error
+}
+
+// executor is an engine's part of an instance.
+type executor interface {
+	global(index int) global
+	// run calls the entryPoint or the resumePoint.
+	run(g *process, function string) error
+	Grow(pages uint32) (previous uint32, ok bool)
+	// findInterrupted returns the function whose host call ended run with err, or -1.
+	findInterrupted(err error) int
+	close()
+}
+
+type global interface {
+	Get() uint64
+	Set(uint64)
+}
+
+// optimization is the value of the environment variable optimizeVariable.
+type optimization string
+
+const optimizeVariable = "SEEDBED_OPTIMIZE"
+
+const (
+	optimizeFull     optimization = "full"     // the JIT where it can run, and otherwise as optimizePortable
+	optimizePortable optimization = "portable" // wazero, with fewer bounds checks and with intrinsics
+	optimizeOff      optimization = "off"      // wazero, with neither
+)
+
+func readOptimization() (optimization, error) {
+	switch level := optimization(os.Getenv(optimizeVariable)); level {
+	case "":
+		return optimizeFull, nil
+	case optimizeFull, optimizePortable, optimizeOff:
+		return level, nil
+	default:
+		return "", fmt.Errorf("%s is %q; set it to %s, %s or %s", optimizeVariable, level, optimizeFull, optimizePortable, optimizeOff)
+	}
+}
+
+// newEngine returns the fastest engine that level and the system allow. cache may be empty.
+func newEngine(i *image, level optimization, cache string) (engine, error) {
+	if level == optimizeFull {
+		if e, err := newJITEngine(i); err == nil {
+			return e, nil
+		}
+	}
+	code := i.rewriteForWazero(level)
+	if cache == "" {
+		return compileImage(i, code, nil)
+	}
+	return compileCached(i, code, cache)
+}

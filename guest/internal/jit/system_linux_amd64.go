@@ -1,0 +1,38 @@
+package jit
+
+import (
+	"errors"
+
+	"golang.org/x/sys/cpu"
+	"golang.org/x/sys/unix"
+)
+
+const private = unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
+
+// mapExecutable returns memory that stays writable, because one thread adds functions while others run.
+func mapExecutable(size int) ([]byte, error) {
+	if !cpu.X86.HasBMI1 || !cpu.X86.HasBMI2 || !cpu.X86.HasPOPCNT || !cpu.X86.HasSSE41 { // CPUs with BMI2 have LZCNT
+		return nil, errors.ErrUnsupported
+	}
+	return unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE|unix.PROT_EXEC, private)
+}
+
+func mapData(size int) ([]byte, error) {
+	memory, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, private)
+	if err == nil {
+		_ = unix.Madvise(memory, unix.MADV_NOHUGEPAGE) // only a few pages at each end are used
+	}
+	return memory, err
+}
+
+func unmap(memory []byte) { _ = unix.Munmap(memory) }
+
+// enter loads the registers, and returns to the address on the machine's stack. It comes back at the next exit.
+//
+//go:noescape
+func enter(s *state)
+
+// findRoutines fills in the addresses of the assembly routines.
+//
+//go:noescape
+func findRoutines(s *state)

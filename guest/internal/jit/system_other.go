@@ -1,0 +1,11 @@
+//go:build !(linux && amd64)
+
+package jit
+
+import "errors"
+
+func mapExecutable(int) ([]byte, error) { return nil, errors.ErrUnsupported }
+func mapData(int) ([]byte, error)       { return nil, errors.ErrUnsupported }
+func unmap([]byte)                      {}
+func enter(*state)                      {}
+func findRoutines(*state)               {}
