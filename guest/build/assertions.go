@@ -98,8 +98,8 @@ func (p *preparation) enableSDK(list func() error) error {
 	case p.tests:
 		p.tags = strings.Join(append(splitTags(p.tags), sdkOn), ",")
 		return list()
-	case p.stderr != nil:
-		fmt.Fprintf(p.stderr, "warning: assertions of the Antithesis SDK are not checked without the build tag %s\n", sdkOn)
+	default:
+		p.warn(fmt.Sprintf("warning: assertions of the Antithesis SDK are not checked without the build tag %s\n", sdkOn))
 	}
 	return nil
 }

@@ -52,14 +52,28 @@ type Program struct {
 }
 
 // Build compiles a program. If it cannot be compiled, the error is a [ReleaseError], a list of [Obstacles], or what the go
-// command says.
+// command says. A program in the cache is returned without a build if none of its inputs has changed.
 func Build(ctx context.Context, o Options) (*Program, error) {
-	p, err := prepareBuild(ctx, o)
+	t, err := startBuild(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	defer p.cache.release()
-	return p.build(ctx, o.Output)
+	key := t.makeRecordKey(o)
+	if key != nil {
+		if program := t.reuseProgram(key); program != nil {
+			t.cache.unpin()
+			return program, nil
+		}
+	}
+	defer t.cache.release()
+	p, err := t.prepareBuild(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	if key == nil {
+		return p.build(ctx, o.Output)
+	}
+	return p.buildAndRecord(ctx, key)
 }
 
 func (p *preparation) build(ctx context.Context, file string) (_ *Program, err error) {
@@ -69,7 +83,7 @@ func (p *preparation) build(ctx context.Context, file string) (_ *Program, err e
 			key = append(key, " covered"...)
 		}
 		compile := func(file string) error { return p.compile(ctx, file) }
-		file, err = p.cache.updateProgram(filepath.Base(p.main.ImportPath)+".wasm", key, compile)
+		file, p.checksum, err = p.cache.updateProgram(filepath.Base(p.main.ImportPath)+".wasm", key, compile)
 	} else if file, err = filepath.Abs(file); err == nil {
 		err = p.compile(ctx, file)
 	}
@@ -133,6 +147,12 @@ func (t *toolchain) report(said *bytes.Buffer) {
 	}
 }
 
+// warn reports text that a reuse of the build must repeat.
+func (t *toolchain) warn(text string) {
+	t.warnings += text
+	t.report(bytes.NewBufferString(text))
+}
+
 // preemptibleLoops adds a check for preemption to every loop outside the standard library: WebAssembly has no signals that could
 // interrupt a goroutine that calls no function.
 const preemptibleLoops = "-d=ssa/insert_resched_checks/on"
@@ -165,7 +185,6 @@ func (p *preparation) prepareFlags(ctx context.Context) ([]string, error) {
 // preparation is all that the go command needs to compile one program.
 type preparation struct {
 	*toolchain
-	start                 time.Time
 	tags                  string
 	releaseTags, toolTags []string
 	ldflags               []string
@@ -177,19 +196,20 @@ type preparation struct {
 	main       *listed
 	path       string // of the package whose program, or whose tests, main is
 	dirOfTests string // of that package
+
+	checksum []byte // of the program, once it is in the cache
 }
 
-func prepareBuild(ctx context.Context, options Options) (_ *preparation, err error) {
-	start := time.Now()
-	if err := refuseFile(options); err != nil {
+// startBuild returns a toolchain whose cache must be released.
+func startBuild(ctx context.Context, o Options) (*toolchain, error) {
+	if err := refuseFile(o); err != nil {
 		return nil, err
 	}
-	t, err := findToolchain(ctx, options)
-	if err != nil {
-		return nil, err
-	}
-	defer t.cache.releaseOnError(&err)
-	p := &preparation{toolchain: t, start: start, tags: t.goflags.chooseTags(options.Tags), tests: options.Tests, ports: map[string]*port{}}
+	return findToolchain(ctx, o)
+}
+
+func (t *toolchain) prepareBuild(ctx context.Context, options Options) (_ *preparation, err error) {
+	p := &preparation{toolchain: t, tags: t.goflags.chooseTags(options.Tags), tests: options.Tests, ports: map[string]*port{}}
 	p.counters = options.Counters
 	if p.ldflags, err = t.goflags.linkerFlags(options.Ldflags); err != nil {
 		return nil, err
@@ -214,10 +234,7 @@ func prepareBuild(ctx context.Context, options Options) (_ *preparation, err err
 
 // refuseFile is for scripts, and for programs that are compiled already: the go command would take their names for packages.
 func refuseFile(o Options) error {
-	file := o.Package
-	if !filepath.IsAbs(file) {
-		file = filepath.Join(o.Dir, file)
-	}
+	file := resolvePath(o.Dir, o.Package)
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || filepath.Ext(file) == ".go" {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
@@ -47,21 +48,41 @@ func (c *pinnedCache) put(area cache.Area, name string, content []byte) (string,
 	return entry.Put(name, content)
 }
 
-// updateProgram has compile bring a cached program up to date, and returns its path. The go command judges its output
-// by the build ID alone, so it must never see a damaged file: it would keep it.
-func (c *pinnedCache) updateProgram(name string, key []byte, compile func(file string) error) (string, error) {
+// updateProgram has compile bring a cached program up to date, and returns its path and checksum. The go command judges
+// its output by the build ID alone, so it must never see a damaged file: it would keep it.
+func (c *pinnedCache) updateProgram(name string, key []byte, compile func(string) error) (file string, sum []byte, err error) {
 	entry, err := cache.Acquire(c.entryDir(cache.Programs, key))
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	file, err := entry.Update(name, compile)
+	file, err = entry.Update(name, func(draft string) (err error) {
+		if err = compile(draft); err == nil {
+			sum, err = cache.Checksum(draft) // another process may replace the published file at once
+		}
+		return err
+	})
 	time.AfterFunc(programLease, entry.Release)
-	return file, err
+	return file, sum, err
+}
+
+// leaseProgram pins a cached program, and reports whether it still has a checksum.
+func (c *pinnedCache) leaseProgram(file string, want []byte) bool {
+	entry, err := cache.Acquire(filepath.Dir(file))
+	if err != nil {
+		return false
+	}
+	time.AfterFunc(programLease, entry.Release)
+	got, err := cache.Checksum(file)
+	return err == nil && bytes.Equal(got, want)
 }
 
 // release trims the cache while this build's entries are still pinned, and then unpins them.
 func (c *pinnedCache) release() {
 	c.Trim()
+	c.unpin()
+}
+
+func (c *pinnedCache) unpin() {
 	for _, entry := range c.pinned {
 		entry.Release()
 	}

@@ -44,11 +44,15 @@ func (o Obstacles) Error() string {
 // Inspect builds a program, and says what of it cannot run on a node: what does not compile, or else what fails once the program
 // gets there, such as starting another program. Packages that are imported but never used for that are no obstacle.
 func Inspect(ctx context.Context, o Options) (Obstacles, error) {
-	p, err := prepareBuild(ctx, o)
+	t, err := startBuild(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	defer p.cache.release()
+	defer t.cache.release()
+	p, err := t.prepareBuild(ctx, o)
+	if err != nil {
+		return nil, err
+	}
 	program, err := p.build(ctx, o.Output)
 	var found Obstacles
 	if errors.As(err, &found) {

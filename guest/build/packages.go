@@ -20,7 +20,7 @@ func Packages(ctx context.Context, o Options, patterns []string) ([]Package, err
 	if err != nil {
 		return nil, err
 	}
-	defer t.cache.release()
+	defer t.cache.unpin()
 	matched, err := t.matchPackages(ctx, patterns, tagFlags(t.goflags.chooseTags(o.Tags)))
 	if err != nil {
 		return nil, err

@@ -20,8 +20,10 @@ import (
 
 // toolchain is the go command as the program's module selects it.
 type toolchain struct {
-	dir    string
-	stderr io.Writer
+	dir      string
+	stderr   io.Writer
+	start    time.Time // before any input was read
+	warnings string    // printed so far
 
 	goroot   string
 	release  string // "go1.26.8"
@@ -29,13 +31,17 @@ type toolchain struct {
 	gomod    string
 	gowork   string // "" without a workspace
 	goflags  goFlags
+	goenv    string // the file that "go env -w" writes
+	toolDir  string
+
+	copiedWorkspace bool // gowork is in the cache
 
 	cache *pinnedCache // must be released
 	env   []string     // what the go command gets beside the user's variables
 }
 
 func findToolchain(ctx context.Context, o Options) (_ *toolchain, err error) {
-	t := &toolchain{dir: cmp.Or(o.Dir, "."), stderr: o.Stderr}
+	t := &toolchain{dir: cmp.Or(o.Dir, "."), stderr: o.Stderr, start: time.Now()}
 	if info, err := os.Stat(t.dir); err != nil || !info.IsDir() {
 		return nil, fmt.Errorf("%s is not a directory", t.dir)
 	}
@@ -43,15 +49,16 @@ func findToolchain(ctx context.Context, o Options) (_ *toolchain, err error) {
 		return nil, err
 	}
 	defer t.cache.releaseOnError(&err)
-	out, err := t.runGo(ctx, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOMOD", "GOWORK", "GOFLAGS")
+	out, err := t.runGo(ctx, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOMOD", "GOWORK", "GOFLAGS", "GOENV", "GOTOOLDIR")
 	if err != nil {
 		return nil, err
 	}
-	var env struct{ GOROOT, GOVERSION, GOMODCACHE, GOMOD, GOWORK, GOFLAGS string }
+	var env struct{ GOROOT, GOVERSION, GOMODCACHE, GOMOD, GOWORK, GOFLAGS, GOENV, GOTOOLDIR string }
 	if err := json.Unmarshal(out, &env); err != nil {
 		return nil, fmt.Errorf("go env: %w", err)
 	}
 	t.goroot, t.release, t.modcache, t.gomod, t.gowork = env.GOROOT, env.GOVERSION, env.GOMODCACHE, env.GOMOD, env.GOWORK
+	t.goenv, t.toolDir = env.GOENV, env.GOTOOLDIR
 	if t.gowork == "off" {
 		t.gowork = ""
 	}
@@ -183,6 +190,8 @@ type listed struct {
 	IgnoredGoFiles, EmbedFiles []string
 
 	TestGoFiles, XTestGoFiles []string // in the package, and beside it
+
+	EmbedPatterns, TestEmbedPatterns, XTestEmbedPatterns []string
 }
 
 type module struct {
@@ -216,7 +225,8 @@ func (t *toolchain) listDependencies(ctx context.Context, pkg string, flags []st
 
 // matchPackages returns the packages that patterns match.
 func (t *toolchain) matchPackages(ctx context.Context, patterns, flags []string) ([]*listed, error) {
-	fields := "ImportPath,Name,Dir,Standard,DepOnly,ForTest,Module,Error,Imports,GoFiles,IgnoredGoFiles,EmbedFiles,TestGoFiles,XTestGoFiles"
+	fields := "ImportPath,Name,Dir,Standard,DepOnly,ForTest,Module,Error,Imports,GoFiles,IgnoredGoFiles,EmbedFiles,TestGoFiles,XTestGoFiles," +
+		"EmbedPatterns,TestEmbedPatterns,XTestEmbedPatterns"
 	out, err := t.runGo(ctx, "list", slices.Concat(flags, []string{"-e", "-json=" + fields, "--"}, patterns)...)
 	if err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package build
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,16 +27,9 @@ func (t *toolchain) copyWorkspace(ctx context.Context) error {
 	if t.usesWorkspaceVendor() {
 		return nil // the directory must lie beside go.work, and the go command then needs no sums
 	}
-	out, err := t.runGo(ctx, "work", "edit", "-json", t.gowork)
+	work, err := t.readManifest(ctx, "work", t.gowork)
 	if err != nil {
 		return err
-	}
-	var work struct {
-		Use     []struct{ DiskPath string }
-		Replace []struct{ Old, New module }
-	}
-	if err := json.Unmarshal(out, &work); err != nil {
-		return fmt.Errorf("%s: %w", t.gowork, err)
 	}
 	from := filepath.Dir(t.gowork)
 	edit := []string{"edit", "-print"}
@@ -72,6 +64,7 @@ func (t *toolchain) copyWorkspace(ctx context.Context) error {
 		return err
 	}
 	t.gowork, err = entry.Put("go.work", text)
+	t.copiedWorkspace = true
 	t.env = append(t.env, "GOWORK="+t.gowork)
 	return err
 }

@@ -33,6 +33,7 @@ type Area string
 // The areas of the cache.
 const (
 	Programs    Area = "build/programs"   // WebAssembly
+	Records     Area = "build/records"    // the inputs that programs were built from
 	Overlays    Area = "build/files"      // source files that the build adds or replaces
 	Workspaces  Area = "build/workspaces" // copies of go.work
 	Toolchains  Area = "build/toolchains" // links to Go releases in the module cache
@@ -42,7 +43,7 @@ const (
 	oldToolchains Area = "build/releases" // written by earlier versions, and only ever evicted
 )
 
-var areas = []Area{Programs, Overlays, Workspaces, Toolchains, Sources, MachineCode, oldToolchains}
+var areas = []Area{Programs, Records, Overlays, Workspaces, Toolchains, Sources, MachineCode, oldToolchains}
 
 // entryName matches what this and earlier versions create. Nothing else is removed, because SEEDBED_CACHE may name a
 // directory that also holds the user's files.

@@ -98,7 +98,7 @@ func (e *Entry) Lock() (unlock func()) {
 func (e *Entry) Verify() (intact bool, err error) {
 	err = e.walkFiles(func(file string) error {
 		want, _ := os.ReadFile(file + checksumSuffix) // a missing checksum matches nothing
-		if got, err := checksum(file); err == nil && bytes.Equal(got, want) {
+		if got, err := Checksum(file); err == nil && bytes.Equal(got, want) {
 			intact = true
 			return nil
 		}
@@ -150,8 +150,8 @@ func (e *Entry) walkFiles(visit func(file string) error) error {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// checksum guards against accidents, not against attackers, and is computed over hundreds of megabytes at each start.
-func checksum(file string) ([]byte, error) {
+// Checksum guards against accidents, not against attackers, and is computed over hundreds of megabytes at each start.
+func Checksum(file string) ([]byte, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
@@ -164,7 +164,7 @@ func checksum(file string) ([]byte, error) {
 
 // writeChecksum records the checksum of source as that of file.
 func writeChecksum(file, source string) error {
-	sum, err := checksum(source)
+	sum, err := Checksum(source)
 	if err != nil {
 		return err
 	}

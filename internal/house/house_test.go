@@ -116,7 +116,7 @@ var rules = []rule{
 	{pkg: "internal/services/kafka", ours: "guest guest/service internal/kafka internal/wire internal/collect harness checkers nemesis sim clock",
 		others: "github.com/twmb/franz-go github.com/klauspost/compress github.com/pierrec/lz4/v4"},
 	{pkg: "guest/world", ours: "internal/preempt internal/interleave internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/logline internal/runlog", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build", ours: "internal/codecover internal/provenance guest/wasm internal/cache"},                                        // runs the go command, and knows no world
+	{pkg: "guest/build", ours: "internal/codecover internal/provenance guest/wasm internal/cache", others: "golang.org/x/sys"},            // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "internal/preempt internal/interleave internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
