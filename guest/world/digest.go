@@ -17,11 +17,18 @@ import (
 type digest struct {
 	hash.Hash
 	programs *[]provenance.Program
+	opened   map[programKey]*openedProgram // nodes, workload and clients are often one program
+}
+
+// programKey has the build options that distinguish the programs of a world.
+type programKey struct {
+	dir, pkg, tags, ldflags string
+	covered                 bool
 }
 
 // newDigest starts with the world's own file. A world that was not read from one is part of the binary.
 func (w *World) newDigest() digest {
-	d := digest{sha256.New(), new([]provenance.Program)}
+	d := digest{sha256.New(), new([]provenance.Program), map[programKey]*openedProgram{}}
 	_ = d.addFile(w.Name)
 	return d
 }

@@ -155,11 +155,19 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 	if err := inputs.addFile(file); err != nil {
 		return nil, err
 	}
+	key := programKey{o.Dir, o.Package, o.Tags, o.Ldflags, o.Counters != nil}
+	if program := inputs.opened[key]; program != nil {
+		return program, nil
+	}
 	opened, err := guest.Open(file, Cache())
-	if err == nil && o.Counters != nil {
+	if err != nil {
+		return nil, err
+	}
+	if o.Counters != nil {
 		opened.Cover(o.Counters)
 	}
-	return &openedProgram{opened, known}, err
+	inputs.opened[key] = &openedProgram{opened, known}
+	return inputs.opened[key], nil
 }
 
 // programName is what a program finds as its own name.
