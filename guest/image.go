@@ -125,18 +125,6 @@ func findUnresolvedCall(m *wasm.Module) int {
 	return slices.IndexFunc(m.Bodies, func(body []byte) bool { return bytes.Contains(body, call) })
 }
 
-// unchangedBytes is how much of a program's memory is as in its file, from the beginning on. Go puts what never changes before all variables:
-// tables of functions, types and texts, which are more than half of what a program has when it starts.
-func (i *image) unchangedBytes(memory []byte) int {
-	first := make([]byte, len(memory))
-	copy(first, i.data)
-	n := 0
-	for n < len(memory) && bytes.Equal(first[n:n+pageSize], memory[n:n+pageSize]) {
-		n += pageSize
-	}
-	return n
-}
-
 // Functions that a program has: one starts it, and the other resumes it after it has returned to the host.
 const (
 	entryPoint  = "_rt0_wasm_wasip1"

@@ -13,7 +13,7 @@ type instance struct {
 	sites    *siteCache // nil until a process is preempted
 }
 
-// loadInstance gives a process an instance that is as a snapshot has it. With nil it is as new, and its memory is zero.
+// loadInstance gives a process an instance that is as a snapshot has it. With nil it is as new, and its memory has only the program's data.
 func (g *process) loadInstance(s *snapshot) (err error) {
 	if g.instance = g.program.pool.get(); g.instance == nil {
 		if g.instance, err = g.program.newInstance(); err != nil {
@@ -55,7 +55,7 @@ func (in *instance) close() {
 
 // resetState leaves nothing of the process before.
 func (in *instance) resetState(g *process, s *snapshot) error {
-	if err := in.restore(s, g.program.pool.file()); err != nil {
+	if err := in.restore(s, g.program.pool.data); err != nil {
 		return err
 	}
 	// WebAssembly's memory cannot shrink. But when it grows, the runtime takes whatever size it gets.

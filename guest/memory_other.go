@@ -16,4 +16,3 @@ func release([]byte) {}
 func store([]byte) (*os.File, error) { return nil, errors.ErrUnsupported }
 
 func show([]byte, *os.File) error { return errors.ErrUnsupported }
-func blank([]byte) error          { return errors.ErrUnsupported }

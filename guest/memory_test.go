@@ -2,6 +2,7 @@ package guest
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"runtime"
 	"slices"
 	"testing"
@@ -15,31 +16,47 @@ func TestMemoryBeginsAnew(t *testing.T) {
 	var p pool
 	defer p.close()
 	text := bytes.Repeat([]byte("seedbed!"), pageSize/8)
-	content := slices.Concat(text, text, make([]byte, pageSize/2), text, make([]byte, pageSize/2))
-	shared := p.shareSnapshot(content, 2*pageSize)
+	zeros := make([]byte, pageSize)
+	initial := slices.Concat(text, text, zeros)
+	p.data = newDataFile(initial[:len(initial)-1])
 	if runtime.GOOS == "linux" {
-		require.Equal(t, 2*pageSize, shared)
+		require.NotNil(t, p.data.file)
 	}
-	sharing := func(n int) *snapshot {
-		return &snapshot{shared: n, size: len(content), memory: copyNonzeroRanges(content, n)}
-	}
-	whole, less, none := sharing(shared), sharing(min(shared, pageSize)), &snapshot{size: pageSize}
-	m, err := newMemory()
-	require.NoError(t, err)
-	defer m.Free()
-	for _, s := range []*snapshot{whole, none, less, whole, whole, none} {
-		m.process = nil
-		require.NoError(t, m.restore(s, p.file()))
-		assert.Len(t, m.Reallocate(6*pageSize), s.size)
-		m.process = &process{options: &Options{}}
-		all := m.Reallocate(5 * pageSize)
-		expected := make([]byte, len(all))
-		if s != none {
+	grown := slices.Concat(text, text, zeros[pageSize/2:], text, zeros[pageSize/2:])
+	erased := slices.Concat(zeros, text, zeros, text)
+	for _, data := range []*dataFile{p.data, {content: p.data.content}} {
+		m, err := newMemory()
+		require.NoError(t, err)
+		t.Cleanup(m.Free)
+		for _, content := range [][]byte{grown, initial, erased, grown, grown, initial} {
+			s := &snapshot{size: len(content), pages: data.findChangedPages(content, p.pages.internPage)}
+			m.process = nil
+			require.NoError(t, m.restore(s, data))
+			assert.Len(t, m.Reallocate(6*pageSize), s.size)
+			m.process = &process{options: &Options{}}
+			all := m.Reallocate(5 * pageSize)
+			expected := make([]byte, len(all))
 			copy(expected, content)
-		}
-		assert.True(t, bytes.Equal(expected, all))
-		for i := range all {
-			all[i] = 'x'
+			assert.True(t, bytes.Equal(expected, all))
+			for i := range all {
+				all[i] = 'x'
+			}
 		}
 	}
+}
+
+func TestSnapshotsShareEqualPages(t *testing.T) {
+	var pages pageStore
+	defer pages.close()
+	memory := make([]byte, 2*pageChunkSize)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(memory)
+	data := &dataFile{content: slices.Clone(memory[:pageSize])}
+	first := data.findChangedPages(memory, pages.internPage)
+	require.Equal(t, len(memory)-pageSize, pages.countBytes())
+
+	memory[pageSize]++
+	second := data.findChangedPages(memory, pages.internPage)
+	assert.Equal(t, len(memory)-pageSize+snapshotPageSize, pages.countBytes())
+	assert.Equal(t, first[0].content[0]+1, second[0].content[0])
+	assert.Same(t, first[1].content, second[1].content)
 }

@@ -38,12 +38,7 @@ func store(content []byte) (*os.File, error) {
 }
 
 // show lets a part of memory begin anew with what a file has, which stays one copy for all until somebody writes there.
-func show(part []byte, f *os.File) error { return begin(part, int(f.Fd()), 0) }
-
-// blank lets a part of memory begin anew with zeros.
-func blank(part []byte) error { return begin(part, -1, unix.MAP_ANON) }
-
-func begin(part []byte, file, flags int) error {
-	_, err := unix.MmapPtr(file, 0, unsafe.Pointer(unsafe.SliceData(part)), uintptr(len(part)), own, private|unix.MAP_FIXED|flags)
+func show(part []byte, f *os.File) error {
+	_, err := unix.MmapPtr(int(f.Fd()), 0, unsafe.Pointer(unsafe.SliceData(part)), uintptr(len(part)), own, private|unix.MAP_FIXED)
 	return err
 }

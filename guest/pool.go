@@ -1,16 +1,14 @@
 package guest
 
-import (
-	"os"
-	"sync"
-)
+import "sync"
 
 // pool has the instances that no process uses, and the memory that all processes share.
 type pool struct {
-	mu     sync.Mutex
-	free   []*instance
-	shared *os.File // nil for nothing
-	length int      // of shared
+	mu   sync.Mutex
+	free []*instance
+
+	data  *dataFile
+	pages pageStore
 }
 
 // Memory that is larger than this costs more to clear than to get anew, and a pool keeps no more than mostFree.
@@ -41,27 +39,6 @@ func (p *pool) put(in *instance) {
 	p.free = append(p.free, in)
 }
 
-// shareSnapshot returns how much of a snapshot's memory all processes can have in common, where so much of it is as in the program's file.
-func (p *pool) shareSnapshot(memory []byte, same int) int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.shared == nil {
-		f, err := store(memory[:same])
-		if err != nil {
-			return 0 // each has a copy of its own
-		}
-		p.shared, p.length = f, same
-	}
-	return min(same, p.length)
-}
-
-// file has what processes share.
-func (p *pool) file() *os.File {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.shared
-}
-
 // close gives the shared memory back to the system.
 func (p *pool) close() {
 	p.mu.Lock()
@@ -70,7 +47,6 @@ func (p *pool) close() {
 		in.close()
 	}
 	p.free = nil
-	if p.shared != nil {
-		_ = p.shared.Close()
-	}
+	p.pages.close()
+	p.data.close()
 }

@@ -45,6 +45,7 @@ func Open(file, cache string) (*Program, error) {
 	if p.engine, err = newEngine(image, level, cache); err != nil {
 		return nil, fmt.Errorf("%s cannot be compiled: %w", file, err)
 	}
+	p.pool.data = newDataFile(image.data)
 	return p, nil
 }
 

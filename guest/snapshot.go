@@ -16,8 +16,12 @@ import (
 //
 // The program must not notice. Whatever it can see before is part of the snapshot's key: arguments, variables, the memory limit. Numbers
 // that it draws from the runtime, such as an ID for this process, must differ between nodes and between starts, so the key has those too.
-// Only the snapshots of a node's first starts are kept.
-const mostSnapshots = 4
+// The snapshots of a node's first starts are always kept, and later ones while their pages fit into a budget.
+const (
+	alwaysKeptStarts = 4
+	mostKeptStarts   = 64
+	snapshotBudget   = 64 << 20 // bytes per program
+)
 
 // mostVariants bounds the snapshots that are kept for one start of a node: arguments that are drawn per seed may never recur.
 const mostVariants = 4
@@ -37,9 +41,9 @@ type snapshots struct {
 // snapshot is a program right before it joins a run.
 type snapshot struct {
 	once     sync.Once
-	size     int       // of its memory
-	shared   int       // bytes of it that all processes share, and that come first
-	memory   []segment // behind them; the rest is zero
+	size     int    // of its memory
+	pages    []page // that differ from the program's data, by address
+	isKept   bool   // for later runs
 	globals  []uint64
 	attached uint32        // see scheduler.shared
 	clock    time.Duration // the runtime's latest reading
@@ -56,14 +60,18 @@ func (p *Program) snapshot(o *Options, name string, start int) *snapshot {
 			p.snapshots.made, p.snapshots.kept = map[string]*snapshot{}, map[nodeStart]int{}
 		}
 		s = new(snapshot)
-		if of := (nodeStart{name, start}); start < mostSnapshots && p.snapshots.kept[of] < mostVariants {
-			p.snapshots.made[key] = s
+		if of := (nodeStart{name, start}); p.canKeepSnapshot(start) && p.snapshots.kept[of] < mostVariants {
+			p.snapshots.made[key], s.isKept = s, true
 			p.snapshots.kept[of]++
 		}
 	}
 	p.snapshots.mu.Unlock()
 	s.once.Do(func() { p.takeSnapshot(s, o, key) })
 	return s
+}
+
+func (p *Program) canKeepSnapshot(start int) bool {
+	return start < alwaysKeptStarts || start < mostKeptStarts && p.pool.pages.countBytes() < snapshotBudget
 }
 
 func (p *Program) takeSnapshot(s *snapshot, o *Options, key string) {
@@ -74,8 +82,11 @@ func (p *Program) takeSnapshot(s *snapshot, o *Options, key string) {
 		s.end = &end
 		return
 	}
-	s.shared = p.pool.shareSnapshot(g.memory, p.image.unchangedBytes(g.memory))
-	s.size, s.memory, s.globals = len(g.memory), copyNonzeroRanges(g.memory, s.shared), g.instance.readGlobals()
+	keep := slices.Clone[[]byte]
+	if s.isKept {
+		keep = p.pool.pages.internPage
+	}
+	s.size, s.pages, s.globals = len(g.memory), p.pool.data.findChangedPages(g.memory, keep), g.instance.readGlobals()
 	s.attached, s.clock = g.shared, g.clockOffset
 }
 
@@ -83,6 +94,5 @@ func (g *process) runUpToJoin() error {
 	if err := g.loadInstance(nil); err != nil {
 		return err
 	}
-	g.memory.write(0, g.program.image.data)
 	return g.instance.executor.run(g, entryPoint)
 }
