@@ -36,18 +36,18 @@ const firstFunction = 0x1000
 
 var errShort = errors.New("the file is truncated")
 
-// newImage takes a WebAssembly module apart.
-func newImage(file []byte) (i *image, err error) {
+// parseModule takes a WebAssembly module apart, and destroys the sections of file that it has copied.
+func (i *image) parseModule(file []byte) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			i, err = nil, errShort // a reader has met the end
+			err = errShort // a reader has met the end
 		}
 	}()
 	file, ok := bytes.CutPrefix(file, []byte(wasmHeader))
 	if !ok {
-		return nil, errors.New("it is not a WebAssembly module")
+		return errors.New("it is not a WebAssembly module")
 	}
-	i = &image{entries: map[string]int{}}
+	i.entries = map[string]int{}
 	for r := wasm.Read(slices.Clip(file)); len(r.Rest()) > 0 && err == nil; {
 		err = i.addSection(section{r.Byte(), r.Bytes(r.Number())})
 	}
@@ -57,7 +57,7 @@ func newImage(file []byte) (i *image, err error) {
 	if err == nil {
 		err = i.findHooks()
 	}
-	return i, err
+	return err
 }
 
 func (i *image) addSection(s section) (err error) {
@@ -66,7 +66,8 @@ func (i *image) addSection(s section) (err error) {
 	case wasm.DataCountSection:
 		return nil
 	case wasm.DataSection:
-		i.data, err = layOutData(r, i.module.Memory)
+		i.data, err = i.layOutData(r)
+		discardPages(s.body)
 		return err
 	case wasm.CustomSection:
 		switch string(r.Bytes(r.Number())) {
@@ -74,6 +75,7 @@ func (i *image) addSection(s section) (err error) {
 			i.names = s.body
 		case "seedbed.zoneinfo":
 			i.timeZones = string(r.Rest())
+			discardPages(s.body)
 			return nil
 		}
 	}
@@ -133,10 +135,10 @@ const (
 
 var entryPoints = []string{entryPoint, resumePoint}
 
-// layOutData reads the data section of a program that starts with so many bytes of memory.
-func layOutData(r *wasm.Reader, memory int) ([]byte, error) {
+// layOutData reads the data section, which follows that of the memory.
+func (i *image) layOutData(r *wasm.Reader) ([]byte, error) {
 	const active, constant = 0, 0x41
-	data, end := make([]byte, min(memory, MostMemory)+pageSize), 0 // the part that stays zero takes no memory
+	data, end := i.allocateBuffer(min(i.module.Memory, MostMemory)+pageSize), 0 // the part that stays zero takes no memory
 	for range r.Number() {
 		if r.Byte() != active || r.Byte() != constant {
 			return nil, errors.New("a data segment has no constant address")

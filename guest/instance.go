@@ -2,8 +2,8 @@ package guest
 
 import "errors"
 
-// instance is the program as WebAssembly's runtime has it, for one process after the other. To make one takes longer than all the rest of a
-// start: its table gets an entry for each function. A Go program never changes that table, so memory and globals are all that must begin anew.
+// instance is an engine's state for one process after the other. It is reused because a new one costs more than the rest of a start.
+// A Go program never changes its table of functions, so only memory and globals are reset.
 type instance struct {
 	memory
 	executor executor

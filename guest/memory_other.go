@@ -12,6 +12,8 @@ func reserve(size int) ([]byte, error) { return make([]byte, size), nil }
 
 func release([]byte) {}
 
+func discardPages([]byte) {}
+
 // store always fails here: each process has a copy of its own.
 func store([]byte) (*os.File, error) { return nil, errors.ErrUnsupported }
 

@@ -60,3 +60,16 @@ func TestSnapshotsShareEqualPages(t *testing.T) {
 	assert.Equal(t, first[0].content[0]+1, second[0].content[0])
 	assert.Same(t, first[1].content, second[1].content)
 }
+
+func TestDiscardingPagesSparesTheirNeighbors(t *testing.T) {
+	buffer, err := reserve(4 * pageSize)
+	require.NoError(t, err)
+	defer release(buffer)
+	full := bytes.Repeat([]byte{1}, len(buffer))
+	for _, part := range [][2]int{{0, 0}, {1, 9}, {1, 3*pageSize - 1}, {pageSize, 2*pageSize + 1}} {
+		copy(buffer, full)
+		discardPages(buffer[part[0]:part[1]])
+		copy(buffer[part[0]:part[1]], full)
+		assert.True(t, bytes.Equal(full, buffer), part)
+	}
+}

@@ -4,6 +4,7 @@ package guest
 
 import (
 	"os"
+	"slices"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -21,14 +22,27 @@ func reserve(size int) ([]byte, error) {
 
 func release(all []byte) { _ = unix.Munmap(all) }
 
+// discardPages returns the whole pages within part to the system. Their content is undefined afterwards.
+func discardPages(part []byte) {
+	size := os.Getpagesize()
+	skipped := int(-uintptr(unsafe.Pointer(unsafe.SliceData(part))) % uintptr(size))
+	if length := (len(part) - skipped) / size * size; length > 0 {
+		_ = unix.Madvise(part[skipped:skipped+length], unix.MADV_DONTNEED) // if it fails, they stay resident
+	}
+}
+
 // store makes a file of content that show can put into memory. It has no name, and goes with its last use.
 func store(content []byte) (*os.File, error) {
 	f, err := os.CreateTemp("", "seedbed")
 	if err != nil {
 		return nil, err
 	}
-	if err = os.Remove(f.Name()); err == nil {
-		_, err = f.Write(content)
+	err = os.Remove(f.Name())
+	// Linux caches a large write in large folios, and maps a whole folio into each process that touches a byte of it.
+	for chunk := range slices.Chunk(content, pageSize) {
+		if err == nil {
+			_, err = f.Write(chunk)
+		}
 	}
 	if err != nil {
 		_ = f.Close()

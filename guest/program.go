@@ -9,7 +9,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
+	"runtime"
 )
 
 // Program is a compiled program. It can be many nodes, in many worlds at once.
@@ -30,11 +30,12 @@ func Open(file, cache string) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err := os.ReadFile(file)
+	image := new(image)
+	data, err := image.readFile(file)
 	if err != nil {
 		return nil, err
 	}
-	image, err := newImage(data)
+	err = image.parseModule(data)
 	if _, unresolved := errors.AsType[*unresolvedError](err); unresolved {
 		return nil, fmt.Errorf("%s cannot run: %w", file, err)
 	}
@@ -51,6 +52,7 @@ func Open(file, cache string) (*Program, error) {
 
 // Mentions reports whether the program has a text in its data, such as the name of a file that it may look for.
 func (p *Program) Mentions(text string) bool {
+	defer runtime.KeepAlive(p.image)
 	return bytes.Contains(p.image.data, []byte(text))
 }
 
