@@ -43,7 +43,7 @@ var hostModules = map[string][]definition{hostModule: hostCalls, wasiModule: was
 func (d *definition) invoke(g *process, stack []uint64) {
 	// Hooks borrow an import that only snapshots use, because a new one would renumber all functions.
 	if d.name == attachCall && g.kernel != nil {
-		stack[0] = g.preemptor.handleHook(int(uint32(stack[0])))
+		stack[0] = g.dispatchHook(int(uint32(stack[0])))
 		return
 	}
 	g.accountForWork()

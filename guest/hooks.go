@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/intrinsic"
 	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
 	"github.com/seedbed-sim/seedbed/internal/unwind"
 )
@@ -18,9 +19,10 @@ const (
 	gateParked              // it looks for work, which matters while the host has taken goroutines from it
 	gateSync
 	gateCalls
+	gateIntrinsics
 )
 
-// role is what a function means to preemption.
+// role is what a function means to the host.
 type role uint8
 
 const (
@@ -36,6 +38,7 @@ const (
 	rolePoll
 	roleSchedule
 	roleMorestack
+	roleIntrinsic
 	roles
 )
 
@@ -43,6 +46,7 @@ var gates = [roles]byte{
 	roleSync: gateSync, roleAtomic: gateSync, roleCall: gateCalls,
 	roleTimer: gateRuntime, roleStatus: gateRuntime, roleExecute: gateRuntime,
 	roleFindWork: gateParked, roleIdle: gateParked, rolePoll: gateParked,
+	roleIntrinsic: gateIntrinsics,
 }
 
 // runtimeFunctions are in every program.
@@ -73,6 +77,8 @@ type hookTable struct {
 	roles   []role
 	isUser  []bool        // it is outside the standard library
 	entries [roles]uint64 // of runtimeFunctions
+
+	intrinsics []*intrinsic.Function
 }
 
 func entryOf(function int) uint64 { return uint64(firstFunction+function) << 16 }
@@ -83,10 +89,13 @@ func (i *image) findHooks() (err error) {
 	if i.symbols, err = unwind.NewTable(i.data); err != nil {
 		return err
 	}
-	t := &i.hookTable
+	t, intrinsics := &i.hookTable, intrinsic.ForRelease(i.release)
 	for function, body := range i.module.Bodies {
 		f := i.symbols.DescribeFunction(entryOf(function))
 		r := findRole(f)
+		if t.intrinsics = append(t.intrinsics, intrinsics[f.Function]); t.intrinsics[function] != nil {
+			r = roleIntrinsic
+		}
 		i.module.Hooks, t.roles = append(i.module.Hooks, wasm.NewHook(gates[r], body)), append(t.roles, r)
 		t.isUser, t.entries[r] = append(t.isUser, isUserCode(f)), entryOf(function)
 	}
@@ -96,6 +105,21 @@ func (i *image) findHooks() (err error) {
 		}
 	}
 	return nil
+}
+
+// setGate enables these hooks, and those of intrinsics.
+func (g *process) setGate(gate int) {
+	if g.program.level != optimizeOff {
+		gate |= gateIntrinsics
+	}
+	g.instance.globals[g.program.image.module.Gate].Set(uint64(gate))
+}
+
+func (g *process) dispatchHook(function int) uint64 {
+	if t := &g.program.image.hookTable; t.roles[function] == roleIntrinsic {
+		return g.runIntrinsic(t.intrinsics[function])
+	}
+	return g.preemptor.handleHook(function)
 }
 
 func isUserCode(f unwind.Frame) bool { return strings.HasSuffix(f.File, ".go") && !f.IsStandard() }

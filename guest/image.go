@@ -21,6 +21,7 @@ type image struct {
 
 	hookTable hookTable
 
+	release   string // of Go
 	timeZones string // the zip archive that package guest/build has appended; may be empty
 }
 
@@ -73,6 +74,11 @@ func (i *image) addSection(s section) (err error) {
 		switch string(r.Bytes(r.Number())) {
 		case "name":
 			i.names = s.body
+		case "producers":
+			_, language, _ := bytes.Cut(r.Rest(), []byte("\x02Go"))
+			if len(language) > 0 {
+				i.release = string(language[1:][:language[0]])
+			}
 		case "seedbed.zoneinfo":
 			i.timeZones = string(r.Rest())
 			discardPages(s.body)

@@ -65,7 +65,7 @@ func (p *preemptor) updateGate() {
 			gate |= gateCalls
 		}
 	}
-	p.instance.globals[p.program.image.module.Gate].Set(uint64(gate))
+	p.setGate(gate)
 }
 
 func (p *preemptor) handleHook(function int) uint64 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/intrinsic"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/internal/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -23,6 +24,8 @@ type process struct {
 	hooks    *unwind.Hooks   // nil unless a replay is inspected
 	scheduler
 	preemptor *preemptor // nil without Options.Preemption
+
+	intrinsicCall intrinsic.Call // here, so that it is not allocated
 
 	clockOffset time.Duration // from the kernel's monotonic clock to the runtime's
 	earlySeed   uint64        // of its randomness while a snapshot is made
@@ -62,6 +65,7 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	defer g.kernel.Close()
 	defer g.reportExit()
 	g.shared, g.clockOffset = s.attached, s.clock-g.kernel.Monotonic()
+	g.setGate(0)
 	g.startPreemption()
 	running := g // nil once its instance may belong to another process
 	defer func() { running = nil }()

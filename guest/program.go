@@ -14,6 +14,7 @@ import (
 
 // Program is a compiled program. It can be many nodes, in many worlds at once.
 type Program struct {
+	level     optimization
 	engine    engine
 	image     *image
 	snapshots snapshots
@@ -42,7 +43,7 @@ func Open(file, cache string) (*Program, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a guest program: %w; create one with seedbed build", file, err)
 	}
-	p := &Program{image: image}
+	p := &Program{level: level, image: image}
 	if p.engine, err = newEngine(image, level, cache); err != nil {
 		return nil, fmt.Errorf("%s cannot be compiled: %w", file, err)
 	}

@@ -102,11 +102,12 @@ var rules = []rule{
 	{pkg: "guest/udp", ours: "guest/internal/inet guest/internal/udp guest/wasi sim", linted: true},
 	{pkg: "guest/internal/linux", linted: true},
 	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"}, // never WebAssembly
+	{pkg: "guest/internal/intrinsic"},
 	{pkg: "guest/internal/x86", linted: true},
 	{pkg: "guest/internal/jit", ours: "guest/internal/x86", others: "golang.org/x/sys"},
 	{pkg: "guest/wasm", ours: "guest/internal/wasm"},
 	{pkg: "guest/internal/wasm", ours: "guest/internal/jit guest/internal/x86", others: "github.com/tetratelabs/wazero"}, // which only its tests import
-	{pkg: "guest", ours: "internal/preempt internal/interleave internal/codecover internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/internal/jit guest/internal/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest", ours: "internal/preempt internal/interleave internal/codecover internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/internal/intrinsic guest/internal/jit guest/internal/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},

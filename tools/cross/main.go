@@ -44,6 +44,7 @@ type variant struct {
 	under   string       // the emulator that runs it
 	args    []string
 	here    bool // -here has it, too
+	guests  bool // it matters only for real programs
 }
 
 func variants() []variant {
@@ -54,6 +55,7 @@ func variants() []variant {
 		{name: "-race", needs: compiler, build: []string{"-race"}, env: []string{"CGO_ENABLED=1"}},
 		{name: "GOMAXPROCS=1, GOGC=30", env: []string{"GOMAXPROCS=1", "GOAMD64=v1"}, running: []string{"GOGC=30"}},
 		{name: "GOMAXPROCS=8, backwards", env: []string{"GOMAXPROCS=8"}, args: []string{"-backwards"}, here: true},
+		{name: "SEEDBED_OPTIMIZE=off", running: []string{"SEEDBED_OPTIMIZE=off"}, guests: true},
 	}
 	for _, release := range releases {
 		if version.Lang(local) == release {
@@ -89,7 +91,7 @@ func main() {
 	})
 	flag.Parse()
 	chosen := slices.DeleteFunc(variants(), func(v variant) bool {
-		return v.name != "plain" && (*here && !v.here || skip != nil && skip.MatchString(v.name))
+		return v.name != "plain" && (*here && !v.here || v.guests && flag.NArg() == 0 || skip != nil && skip.MatchString(v.name))
 	})
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()

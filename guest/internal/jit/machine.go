@@ -70,9 +70,18 @@ func (m *Machine) Word(place x86.Operand) *Word {
 	return (*Word)(unsafe.Pointer(&m.mapped[place.Value]))
 }
 
-// Run calls a function. The error is a Trap, or wraps the panic of an import.
+// Run calls a function. The error is a Trap, or the panic of an import.
 func (m *Machine) Run(function int, host Host) (err error) {
-	s := m.state
+	s, isInImport := m.state, false
+	defer func() {
+		if !isInImport { // a panic of the translator must not pass for a crash of the program
+			return
+		}
+		r := recover()
+		if err, _ = r.(error); err == nil {
+			err = fmt.Errorf("%v", r)
+		}
+	}()
 	s.registers[x86.SP] = addressOf(m.mapped) + uint64(len(m.mapped))
 	m.push(addressOf(m.code.memory))
 	m.push(m.code.findEntry(function))
@@ -81,7 +90,9 @@ func (m *Machine) Run(function int, host Host) (err error) {
 		exit, number := Exit(s.registers[x86.CX]&(1<<exitBits-1)), int(s.registers[x86.CX]>>exitBits)
 		switch exit {
 		case ExitHost:
-			err = m.callImport(host, number)
+			isInImport = true
+			host.CallImport(number, s.arguments[:])
+			isInImport = false
 		case ExitGrow:
 			previous, ok := host.Grow(uint32(s.arguments[0]))
 			if s.arguments[0] = uint64(previous); !ok {
@@ -102,20 +113,6 @@ func (m *Machine) Run(function int, host Host) (err error) {
 		}
 	}
 	return err
-}
-
-func (m *Machine) callImport(host Host, index int) (err error) {
-	defer func() {
-		switch r := recover().(type) {
-		case nil:
-		case error:
-			err = r
-		default:
-			err = fmt.Errorf("%v", r)
-		}
-	}()
-	host.CallImport(index, m.state.arguments[:])
-	return nil
 }
 
 func (m *Machine) fillTable(function int) error {
