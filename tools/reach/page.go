@@ -46,8 +46,8 @@ imports that lead to it. [The simulated machine](machine.md) has the general rul
 program of yours.
 
 - **MB**: the size of the WebAssembly binary.
-- **CPU s**: the CPU time to compile it, from Go to WebAssembly and then to native code. This is paid once per version of a
-  program.
+- **CPU s**: the CPU time to compile it, from Go to WebAssembly and then to native code by wazero. This is paid once per version
+  of a program. [The JIT](../explanation/execution.md) saves the second step.
 
 | module | version | result | MB | CPU s |
 | --- | --- | --- | ---: | ---: |

@@ -64,6 +64,7 @@ func printResult(ctx context.Context, name string) error {
 	if err := out.Encode(r); err != nil {
 		return err
 	}
+	os.Setenv("SEEDBED_OPTIMIZE", "portable") // the table gives the cost of the slower engine
 	machine, err := guest.Open(file, "") // without what an earlier call has compiled: that would take no time
 	if err != nil {
 		return err
