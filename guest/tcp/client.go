@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"bufio"
 	"os"
 	"time"
 
@@ -15,6 +16,8 @@ type Client struct {
 	stack *Stack
 	mail  []sim.Mail       // what has come and is not TCP's
 	kept  map[Addr]*Stream // to HTTP servers that take another request
+
+	responses bufio.Reader // reused, since its buffer is far larger than most responses
 }
 
 // NewClient returns the client of a node that has just started.

@@ -3,7 +3,6 @@
 package tcp
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -86,7 +85,8 @@ func (c *Client) connection(to Addr, timeout time.Duration) (*Stream, error) {
 
 // readResponse reads a whole response; more if the connection takes another request.
 func readResponse(s *Stream, r *http.Request) (response *Response, more bool, err error) {
-	in := bufio.NewReader(s)
+	in := &s.client.responses
+	in.Reset(s)
 	answer, err := http.ReadResponse(in, r)
 	for err == nil && answer.StatusCode < http.StatusOK && answer.StatusCode != http.StatusSwitchingProtocols { // the real one follows
 		answer, err = http.ReadResponse(in, r)

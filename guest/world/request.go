@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/placeholders"
 	"github.com/seedbed-sim/seedbed/internal/workload"
 )
 
@@ -35,28 +36,45 @@ func listPlaceholders(o *workload.Operation) []string {
 
 // buildRequest fills in the placeholders of an operation's request.
 func (q Request) buildRequest(host string, kind *workload.Operation, op *workload.Request) (*http.Request, error) {
-	steps, _ := json.Marshal(op.Steps) // strings always encode
-	texts := []string{"{key}", op.Key, "{from}", op.Key, "{value}", op.Value, "{old}", op.Old, "{to}", op.To,
-		"{amount}", strconv.FormatInt(op.Amount, 10), "{txn}", string(steps)}
-	escaped := slices.Clone(texts)
-	for i := 1; i < len(escaped); i += 2 {
-		escaped[i] = strings.ReplaceAll(url.QueryEscape(texts[i]), "+", "%20") // right in a path and in a query
-	}
-	fill, inPath := strings.NewReplacer(texts...), strings.NewReplacer(escaped...)
+	fill := placeholders.Scope{Value: func(name string) (string, bool) { return lookUpArgument(op, name) }}
+	inPath := placeholders.Scope{Value: func(name string) (string, bool) {
+		value, ok := lookUpArgument(op, name)
+		return strings.ReplaceAll(url.QueryEscape(value), "+", "%20"), ok // right in a path and in a query
+	}}
 	body := q.Body
 	for _, payload := range []string{"{value}", "{txn}"} {
 		if body == "" && slices.Contains(listPlaceholders(kind), payload) && !strings.Contains(q.Path, payload) {
 			body = payload
 		}
 	}
-	r, err := http.NewRequest(q.Method, "http://"+host+inPath.Replace(q.Path), strings.NewReader(fill.Replace(body)))
+	r, err := http.NewRequest(q.Method, "http://"+host+inPath.Expand(q.Path), strings.NewReader(fill.Expand(body)))
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.Header)) {
-		r.Header.Set(name, fill.Replace(q.Header[name]))
+		r.Header.Set(name, fill.Expand(q.Header[name]))
 	}
 	return r, nil
+}
+
+// lookUpArgument returns the value of a placeholder in a request.
+func lookUpArgument(op *workload.Request, name string) (string, bool) {
+	switch name {
+	case "key", "from":
+		return op.Key, true
+	case "value":
+		return op.Value, true
+	case "old":
+		return op.Old, true
+	case "to":
+		return op.To, true
+	case "amount":
+		return strconv.FormatInt(op.Amount, 10), true
+	case "txn":
+		steps, _ := json.Marshal(op.Steps) // strings always encode
+		return string(steps), true
+	}
+	return "", false
 }
 
 // mentions reports whether the request, or the form of its response, uses a placeholder.
