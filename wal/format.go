@@ -140,10 +140,11 @@ func fileName(log string, index uint64) string { return fmt.Sprintf("%s/%08d.seg
 
 // fileIndex reads what fileName wrote.
 func fileIndex(log, file string) (uint64, bool) {
-	digits, ok := strings.CutSuffix(strings.TrimPrefix(file, log+"/"), ".seg")
-	if !ok || len(digits) < 8 {
+	base, inLog := strings.CutPrefix(file, log+"/")
+	digits, ok := strings.CutSuffix(base, ".seg")
+	if !inLog || !ok || len(digits) < 8 || len(digits) > 8 && digits[0] == '0' {
 		return 0, false
 	}
 	index, err := strconv.ParseUint(digits, 10, 63)
-	return index, err == nil && index > 0 && fileName(log, index) == file
+	return index, err == nil && index > 0
 }

@@ -257,14 +257,19 @@ func (p *Partition) Read(from LSN, max int, only string) (Records, Refusal) {
 		return r, Refusal{}
 	}
 	r := Records{From: from, Next: p.next}
+	matches := make([]int, 0, 64) // on the stack, so that the entries take one allocation
 	for i := range rest {
 		if rest[i].Log != only {
 			continue
 		}
-		if len(r.Entries) == max {
+		if len(matches) == max {
 			r.Next = rest[i].LSN
 			break
 		}
+		matches = append(matches, i)
+	}
+	r.Entries = slices.Grow(r.Entries, len(matches))
+	for _, i := range matches {
 		r.Entries = append(r.Entries, rest[i])
 	}
 	return r, Refusal{}

@@ -65,7 +65,7 @@ const (
 func (m Payment) Record(stage Stage) Record {
 	value := string(stage) + " " + m.ID + " " + m.From + " " + m.To + " " + strconv.FormatInt(m.Amount, 10) + " " + strconv.FormatInt(m.Fee, 10)
 	if len(m.By) > 0 {
-		value += fmt.Sprintf(" %s %d", strings.Join(m.By, ","), m.Signed)
+		value += " " + strings.Join(m.By, ",") + " " + strconv.Itoa(m.Signed)
 	}
 	return Record{Log: m.log(stage), Value: value}
 }
@@ -138,9 +138,15 @@ func ParsePayment(r *Record) (Stage, Payment, error) {
 // cutWords puts the words of a text into a list, as far as there is room, and returns how many there are.
 func cutWords(text string, words []string) (n int) {
 	for more := true; more; n++ {
-		var word string
-		if word, text, more = strings.Cut(text, " "); n < len(words) {
-			words[n] = word
+		end := 0
+		for end < len(text) && text[end] != ' ' { // faster than strings.Cut for words this short
+			end++
+		}
+		if n < len(words) {
+			words[n] = text[:end]
+		}
+		if more = end < len(text); more {
+			text = text[end+1:]
 		}
 	}
 	return n
@@ -371,7 +377,10 @@ func (v Statement) Process(_ sim.Env, s *Store, e Entry) ([]Output, error) {
 	case FeeTaken:
 		amount = m.Fee
 	}
-	if key := e.Log + " " + string(stage) + " of " + m.ID; amount != 0 && s.Get(key) == "" {
+	if amount == 0 {
+		return nil, nil
+	}
+	if key := e.Log + " " + string(stage) + " of " + m.ID; s.Get(key) == "" {
 		s.Set(key, "seen")
 		s.SetInt("sum "+e.Log, s.Int("sum "+e.Log)+amount)
 	}
@@ -410,6 +419,9 @@ func (w *Payer) Pay(p *sim.Proc, m Payment) (approved bool, err error) {
 			continue
 		}
 		for i := range r.Entries {
+			if !strings.Contains(r.Entries[i].Value, m.ID) {
+				continue // most records are of other payments, and not worth parsing
+			}
 			stage, of, err := ParsePayment(&r.Entries[i].Record)
 			if err == nil && of.ID == m.ID && (stage == Outgoing || stage == Declined) {
 				return stage == Outgoing, nil

@@ -118,6 +118,10 @@ func (s *Store) Commit() error {
 	if len(s.changed) == 0 {
 		return nil
 	}
+	if s.wal == nil && len(s.values) == 0 { // a replay is one large transaction, which need not be sorted or copied
+		s.values, s.changed = s.changed, s.values
+		return nil
+	}
 	b := s.buf[:0]
 	s.sorted = slices.AppendSeq(s.sorted[:0], maps.Keys(s.changed)) //seedbed:ok map-order they are sorted in the next line
 	slices.Sort(s.sorted)

@@ -105,7 +105,7 @@ func TestRecoverWhatWasSaved(t *testing.T) {
 func TestRedoRefusesNonsense(t *testing.T) {
 	for _, rec := range []string{"", "?", "B", "B\x01", "B\x05\x01!", "B\x01\x01", "E", "E\x00\x01", "E\x04\x09", "E\x03\x01", "E\x80"} {
 		r := &Raft{ballot: ballot{term: 3}, entryLog: entryLog{list: append(make([]Entry, 1), entries(1, 1, 2)...)}}
-		err := r.redo([]byte(rec))
+		err := r.redo(rec)
 		assert.True(t, errors.Is(err, ErrCorrupt), "%q: %v", rec, err)
 	}
 }

@@ -191,7 +191,7 @@ func TestRedoRefusesSnapshots(t *testing.T) {
 		var err error
 		for _, record := range written(c.change) {
 			if err == nil {
-				err = r.redo([]byte(record))
+				err = r.redo(record)
 			}
 		}
 		if c.err == "" {
@@ -204,6 +204,6 @@ func TestRedoRefusesSnapshots(t *testing.T) {
 	}
 	records := written(func() {})
 	r := &Raft{entryLog: entryLog{list: make([]Entry, 1)}}
-	require.NoError(t, r.redo([]byte(records[0])))
-	require.ErrorIs(t, r.redo([]byte(records[2])), ErrCorrupt, "a part is missing")
+	require.NoError(t, r.redo(records[0]))
+	require.ErrorIs(t, r.redo(records[2]), ErrCorrupt, "a part is missing")
 }

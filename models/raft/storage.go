@@ -104,12 +104,12 @@ func (r *Raft) recover(env sim.Env) bool {
 
 func (r *Raft) replay(w *wal.Log) error {
 	r.list = slices.Grow(r.list, int(w.Next()-w.First())+64) // and room for what comes
-	return w.Replay(func(rec string) error { return r.redo([]byte(rec)) })
+	return w.Replay(r.redo)
 }
 
 // redo applies one record to the state.
-func (r *Raft) redo(rec []byte) error {
-	f := replicated.FieldsOf(string(rec))
+func (r *Raft) redo(rec string) error {
+	f := replicated.FieldsOf(rec)
 	switch kind := f.Byte(); kind {
 	case ballotRecord:
 		b := ballot{term: f.Uint(), vote: sim.NodeID(f.Uint())}

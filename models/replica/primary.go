@@ -134,7 +134,7 @@ func (m *member) counts(id sim.NodeID) bool {
 // lookAfterBackups sends each what it lacks, and has the configuration be those who answer. Who joins it must have all that is committed:
 // that is known of no entry from before this epoch.
 func (m *member) lookAfterBackups(env sim.Env) {
-	there := make([]sim.NodeID, 0, len(m.c.Peers))
+	there := make([]sim.NodeID, 0, 8) // on the stack
 	answering := 0
 	for i, id := range m.c.Peers {
 		b := &m.backups[i]
@@ -156,7 +156,7 @@ func (m *member) lookAfterBackups(env sim.Env) {
 	case answering < m.c.least():
 		m.stepDown(env, replicated.WhyQuorum) // somebody else may reach more
 	case m.wants == nil && len(there) >= m.c.least() && !slices.Equal(there, m.now.Copies):
-		m.wants = &Configuration{Epoch: m.epoch, Version: m.now.Version + 1, Primary: env.ID(), Copies: there}
+		m.wants = &Configuration{Epoch: m.epoch, Version: m.now.Version + 1, Primary: env.ID(), Copies: append([]sim.NodeID{}, there...)}
 	}
 }
 

@@ -25,12 +25,14 @@ type Storable interface {
 // before the snapshot and once behind it, would take effect twice. The Machine must be Storable.
 func (s *Server) Snapshot() string {
 	machine := s.storable()
-	b := binary.AppendUvarint(nil, uint64(len(s.sessions)))
+	b := binary.AppendUvarint(make([]byte, 0, 256), uint64(len(s.sessions)))
+	var result []byte
 	for _, client := range slices.Sorted(maps.Keys(s.sessions)) {
 		last := s.sessions[client]
 		b = binary.AppendUvarint(b, uint64(client))
 		b = binary.AppendUvarint(b, last.seq)
-		b = AppendString(b, string(machine.SaveResult(nil, last.result)))
+		result = machine.SaveResult(result[:0], last.result)
+		b = AppendString(b, string(result))
 	}
 	return string(machine.Save(b))
 }

@@ -18,9 +18,11 @@ import (
 
 // spreadPartitions spreads partitions, and the groups, over so many brokers, which are the first nodes.
 func spreadPartitions(partitions, brokers int) olep.Cluster {
-	return olep.Cluster{Partitions: partitions, Hosts: func(part int) []sim.NodeID {
-		return []sim.NodeID{sim.NodeID(1 + (part+partitions)%brokers)}
-	}}
+	hosts := make([][]sim.NodeID, brokers) // clients look them up for every request
+	for i := range hosts {
+		hosts[i] = []sim.NodeID{sim.NodeID(1 + i)}
+	}
+	return olep.Cluster{Partitions: partitions, Hosts: func(part int) []sim.NodeID { return hosts[(part+partitions)%brokers] }}
 }
 
 // singleCopyClient is how clients ask a log with one copy of each partition.
