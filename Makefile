@@ -1,5 +1,5 @@
-# Every target needs only Go, except race (a C compiler), cross (that and qemu-user) and accept (npm). A check whose tool is missing
-# is skipped with a message; with CI=true in the environment it fails instead.
+# Every target needs only Go, except race (a C compiler), cross (that and qemu-user), found (strace) and accept (npm). A check
+# whose tool is missing is skipped with a message; with CI=true in the environment it fails instead.
 
 SHELL    := bash
 GO       ?= go
@@ -62,10 +62,15 @@ workflows:
 # The checks that are too slow for each change. They take hours; .github/workflows/nightly.yml runs them side by side.
 nightly: cross-models cross-examples fuzz mutants found exhaustive stories benchmarks-run
 
-# Every plan in docs/plans/found still reproduces its bug.
+# Every bug in docs/bugs/bugs.yaml still reproduces, from its plan and natively. The native tests need Linux and strace.
 found:
 	.ci/found
-	$(GO) -C realworld/etcdraft test -count=1 -timeout 1h ./found -all
+	@if command -v strace >/dev/null || [ "$$CI" = true ]; then \
+		set -x; $(GO) run ./tools/bugs native; \
+	else \
+		echo "SKIPPED: the native reproductions need strace, and there is none"; \
+	fi
+	$(GO) -C realworld/etcdraft test -count=1 ./found
 
 # Exhaustive searches find the known bugs of storage engines, and complete on correct code.
 exhaustive:
@@ -179,3 +184,4 @@ mutants:
 # Published bugs of old versions of etcd's Raft, found by ordinary sweeps, as docs/bugs/etcd-raft.md tells. ONLY=REGEXP looks for some of them.
 realworld:
 	$(GO) -C realworld/etcdraft run ./found -only '$(ONLY)'
+	$(GO) run ./tools/bugs table

@@ -22,7 +22,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends qemu-user
+      - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends qemu-user strace
       - run: make ${{ matrix.target }}
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4

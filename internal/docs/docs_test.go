@@ -39,7 +39,7 @@ const root = "../.."
 // Others are for the reader only. The commands of a document are one session, which begins in the project's folder;
 // there the reader's module is ../mine, and the project, from there, ../seedbed.
 var documents = func() (list []string) {
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "models/*/README.md", "scenarios/*/README.md", "realworld/README.md", "realworld/*/README.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "docs/bugs/open/*.md", "models/*/README.md", "scenarios/*/README.md", "realworld/README.md", "realworld/*/README.md"} {
 		pages, _ := fs.Glob(os.DirFS(root), pattern) // the patterns are well-formed
 		list = append(list, pages...)
 	}

@@ -168,6 +168,7 @@ var rules = []rule{
 	{pkg: "tools/mistakes", ours: "internal/mutants trace"},
 	{pkg: "tools/reach", ours: "guest guest/build disksim sim clock"},
 	{pkg: "tools/rarebugs", ours: "guest/world harness checkers nemesis scenarios/* sim internal/mutants"},
+	{pkg: "tools/bugs", others: "go.yaml.in/yaml/v3"},
 	{pkg: "tools/shots", ours: "internal/mutants"},
 }
 

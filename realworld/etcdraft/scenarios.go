@@ -23,7 +23,7 @@ var (
 	membership = withChanges(withRare(group.KV("etcdraft/membership",
 		"The store stays available while members join, leave, and are promoted or demoted.", protocol(replicated.NewKV, drawFounders))))
 
-	// See docs/bugs/etcd-raft.md for what is wrong with it. That is so rare that no sweep can be expected to show it.
+	// See docs/bugs/open/leader-abdicates.md for what is wrong with it. That is so rare that no sweep can be expected to show it.
 	abdication = withChanges(withRare(group.KV("etcdraft/abdication",
 		"Leaders may demote themselves. In about one seed in 20,000, no leader is ever elected again.",
 		protocol(replicated.NewKV, func(o *options) {

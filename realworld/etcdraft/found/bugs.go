@@ -13,7 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
-// bug is a published one.
+// bug is a published one. An open one has no Title, Link or What: docs/bugs/open has its report.
 type bug struct {
 	Name      string // of its plan, too
 	Title     string
@@ -132,27 +132,11 @@ var bugs = []bug{
 		In: v360, Fixed: v370, Scenario: "etcdraft/server", Property: reads,
 	},
 	{
-		Name:  "read-alone",
-		Title: "A single-member group serves stale reads after a restart",
-		Link:  "https://github.com/etcd-io/raft/pull/105",
-		What: "A member need not sync its commit index (`MustSync`), so after a crash the index may lag behind acknowledged " +
-			"writes. In larger groups, `ReadIndex` waits until the new leader has committed an entry of its own term, but a " +
-			"single-member group answers at once, with the stale index. The bug affects members that accept requests during a " +
-			"disk write, as `Node` does with or without `AsyncStorageWrites`; a loop that waits for the disk is safe. To " +
-			"avoid it, refuse reads until an entry of the current term is committed, as the members of all other scenarios " +
-			"do. In `etcdraft/alone`, one seed in 8 fails.",
-		In: v370, Scenario: "etcdraft/alone", Property: reads,
+		Name: "read-alone",
+		In:   v370, Scenario: "etcdraft/alone", Property: reads,
 	},
 	{
-		Name:  "leader-abdicates",
-		Title: "No leader is elected after the leader demotes itself",
-		Link:  "https://github.com/etcd-io/etcd/issues/12359",
-		What: "A configuration change takes effect when it is applied, not when it is appended. Suppose that one change demotes " +
-			"the leader and another voter to learners. The leader applies it first, and steps down (`StepDownOnRemoval`). The " +
-			"other members do not know that the change is committed, so they keep requesting votes from the old voters. If " +
-			"the two learners have one more entry, they reject these requests, and they cannot campaign themselves. To avoid " +
-			"the deadlock, transfer leadership before demoting the leader; leaders in `etcdraft/membership` refuse to demote " +
-			"themselves. In `etcdraft/abdication`, about one seed in 20,000 fails.",
-		In: v370, Scenario: "etcdraft/abdication", Property: oneLeader, First: 20_000_001,
+		Name: "leader-abdicates",
+		In:   v370, Scenario: "etcdraft/abdication", Property: oneLeader, First: 20_000_001,
 	},
 }

@@ -20,19 +20,21 @@ func TestPlansReproduceTheirBugs(t *testing.T) {
 			break
 		}
 		b := &bugs[i]
-		broken, err := b.In.build(t.Context(), dir)
-		require.NoError(t, err)
-		out, err := broken.command(t.Context(), "run", "--plan", b.plan())
-		require.NoError(t, err)
-		require.Contains(t, string(out.text), "invalid "+b.Property, b.plan())
-		if b.Fixed == (version{}) {
-			continue
-		}
-		fixed, err := b.Fixed.build(t.Context(), dir)
-		require.NoError(t, err)
-		out, err = fixed.command(t.Context(), "run", "--plan", b.plan())
-		require.NoError(t, err)
-		require.NotContains(t, string(out.text), b.Property, b.plan())
+		t.Run(b.Name, func(t *testing.T) {
+			broken, err := b.In.build(t.Context(), dir)
+			require.NoError(t, err)
+			out, err := broken.command(t.Context(), "run", "--plan", b.plan())
+			require.NoError(t, err)
+			require.Contains(t, string(out.text), "invalid "+b.Property, b.plan())
+			if b.Fixed == (version{}) {
+				return
+			}
+			fixed, err := b.Fixed.build(t.Context(), dir)
+			require.NoError(t, err)
+			out, err = fixed.command(t.Context(), "run", "--plan", b.plan())
+			require.NoError(t, err)
+			require.NotContains(t, string(out.text), b.Property, b.plan())
+		})
 	}
 }
 

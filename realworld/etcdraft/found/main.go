@@ -6,7 +6,7 @@
 //
 // It runs in the module's folder. Each old version comes from the Go module proxy and takes the place of the newest one. It is swept until
 // a seed violates the property that the bug breaks, that seed's plan is made smaller, and the version that has the fix must be clean in ten
-// times as many seeds. The results are in found/results.json, the plans in docs/plans/found, and the page docs/bugs/etcd-raft.md shows both.
+// times as many seeds. The results are in found/results.json, the plans in docs/plans/found, and the pages in docs/bugs show both.
 package main
 
 import (

@@ -1,0 +1,453 @@
+# The bugs that seedbed has found, in the table's order. After a change: go run ./tools/bugs table
+# README.md defines the table's columns. Omit whatever is unknown.
+#
+# name        names the plan ../plans/found/NAME.json, its variants NAME.*.json, and an open bug's report open/NAME.md
+# known       the URL of an upstream description; without one the bug is new, and may have a related URL
+# fixed_in    the fixed version; page then links to the description, and clean counts the seeds swept on that version
+# spec        a cluster spec below realworld, without ".yaml", or a scenario of realworld/etcdraft
+# spec_first  yes or no, with its evidence
+# failure     a regular expression for the plan's "--- FAIL" line
+# signature   one for the signature of a sweep's finding, if that differs
+# first_find  as printed by: go run ./tools/bugs measure NAME. Its sweep marks other seeds: blind, plain or 9fc9850
+# native      a test below realworld, with the build tag bugs, that fails with "BUG:"
+#
+# realworld/etcdraft/found builds and sweeps the releases of etcd's Raft, and supplies their failure, first_find and clean.
+
+- name: badger-compaction
+  project: Badger
+  title: a failed compaction deletes data
+  version: v4.9.6
+  spec: engines/badger
+  spec_first: yes
+  evidence: spec in 47ed1c61, cause in d3447933
+  failure: 'keys: linearizable.*get . returned absent'
+  signature: 'keys: linearizable'
+  first_find: {seed: 10, cpu_s: 19.8}
+  native: {dir: engines/native, test: TestBadgerCompaction}
+
+- name: etcd-snapshot-rename-lost
+  project: etcd
+  title: a member silently loses a snapshot's writes
+  version: v3.7.4
+  related: https://github.com/etcd-io/etcd/pull/22314
+  spec: etcd/seedbed
+  spec_first: yes
+  evidence: spec in 6745abc6, cause in 50332355
+  failure: 'strict serializable.*incompatible order'
+  first_find: {seed: 38, sweep: plain}
+
+- name: bbolt-killed-commit
+  project: bbolt
+  title: corruption after a kill and then a power failure
+  version: v1.5.1
+  related: https://github.com/etcd-io/bbolt/issues/233
+  spec: raftkv/members
+  spec_first: yes
+  evidence: spec in 26d06018, cause in 0f1f3ab4
+  failure: 'panic: invalid page type'
+  native: {dir: engines/native, test: TestBoltKilledCommit}
+
+- name: bbolt-failed-sync
+  project: bbolt
+  title: corruption after a failed fsync
+  version: v1.5.1
+  related: https://github.com/etcd-io/bbolt/issues/233
+  spec: raftkv/steady
+  spec_first: yes
+  evidence: spec in a12da35f, cause in 03a2e3c8
+  failure: 'panic: invalid page type'
+  signature: 'no database is corrupted'
+  first_find: {seed: 30, sweep: plain}
+  native: {dir: engines/native, test: TestBoltFailedSync}
+
+- name: badger-failed-sync
+  project: Badger
+  title: a write is acknowledged despite a failed fsync
+  version: v4.9.6
+  spec: engines/badger
+  spec_first: yes
+  evidence: spec in 47ed1c61, cause in b48cdfd6
+  failure: 'keys: linearizable.*returned "damaged \(0 bytes\)'
+  signature: 'phantom read|strict serializable'
+  first_find: {seed: 24, cpu_s: 37.7}
+  native: {dir: engines/native, test: TestBadgerFailedSync}
+
+- name: badger-missing-table
+  project: Badger
+  title: unopenable after a failed manifest fsync
+  version: v4.9.6
+  related: https://github.com/dgraph-io/badger/issues/1291
+  spec: engines/badger
+  spec_first: yes
+  evidence: spec in 47ed1c61, cause in b48cdfd6
+  failure: 'file does not exist for table'
+  first_find: {seed: 20, sweep: 9fc9850}
+  native: {dir: engines/native, test: TestBadgerMissingTable}
+
+- name: rosedb-wal-torn-write
+  project: RoseDB WAL
+  title: entries after a torn write are lost
+  version: v1.3.8
+  spec: engines/rosedb
+  spec_first: yes
+  evidence: the spec of all engines in aaf59e40, cause in 4e3e6fa3
+  failure: 'keys: linearizable.*get . returned "v[0-9]+"'
+  signature: 'keys: linearizable|slice bounds|readInternal'
+  first_find: {seed: 9, cpu_s: 9.9}
+  native: {dir: engines/native, test: TestRoseDBTornWrite}
+
+- name: rosedb-wal-joined-entries
+  project: RoseDB WAL
+  title: two entries are read as one
+  version: v1.3.8
+  spec: engines/rosedb
+  spec_first: yes
+  evidence: spec in 4e3e6fa3, cause in 28afa731
+  failure: 'nobody wrote this'
+  first_find: {seed: 675, sweep: 9fc9850}
+  native: {dir: engines/native, test: TestRoseDBJoinedEntries}
+
+- name: raft-wal-sealed
+  project: raft-wal
+  title: appends fail after a restart during rotation
+  version: v0.4.2
+  spec: engines/raftwal
+  spec_first: yes
+  evidence: spec in 6e057ae9, cause in 21f87466
+  failure: 'segment is sealed'
+  first_find: {seed: 1, cpu_s: 2.4}
+  native: {dir: engines/native, test: TestRaftWALSealed}
+
+- name: nats-no-leader
+  project: NATS
+  title: no leader with two servers of three
+  version: v2.15.3
+  related: https://github.com/nats-io/nats-server/pull/7040
+  spec: nats/seedbed
+  spec_first: yes
+  evidence: spec in ab422651, cause in 2ed4830f
+  failure: 'clients are served.*no response from stream'
+  first_find: {seed: 678, sweep: 9fc9850}
+
+- name: workflows-dirty-database
+  project: go-workflows
+  title: a crash during the first start blocks all later starts
+  version: v1.2.0
+  related: https://github.com/golang-migrate/migrate/issues/282
+  spec: workflows/seedbed
+  spec_first: yes
+  evidence: spec in a821d1d6, cause in d3447933
+  failure: 'Dirty database version'
+  first_find: {seed: 43, sweep: 9fc9850}
+
+- name: goleveldb-current-lost
+  project: goleveldb
+  title: unopenable after fsync errors in two starts
+  version: 126854a
+  spec: engines/goleveldb
+  spec_first: yes
+  evidence: spec in aaf59e40, cause in 4c37c299
+  failure: 'entry point either missing'
+  first_find: {seed: 335, sweep: 9fc9850}
+  native: {dir: engines/native, test: TestLevelDBCurrentLost}
+
+- name: goleveldb-first-start
+  project: goleveldb
+  title: unopenable after a crash during the first start
+  version: 126854a
+  spec: engines/goleveldb
+  spec_first: yes
+  evidence: spec in 6e057ae9, cause in 4c37c299
+  failure: 'entry point either missing'
+  first_find: {seed: 646, sweep: 9fc9850}
+  native: {dir: engines/native, test: TestLevelDBFirstStart}
+
+- name: litestream-own-lease
+  project: Litestream
+  title: a caller is refused by its own lease
+  version: v0.5.18
+  spec: s3/litestream-own-lease
+  spec_first: no
+  evidence: the spec's assertion states the cause
+  failure: 'not refused because of its own lease'
+  first_find: {seed: 2, cpu_s: 7.6}
+  native: {dir: s3/native, test: TestOwnLease}
+
+- name: badger-empty-file
+  project: Badger
+  title: an empty file after a crash
+  version: v4.9.6
+  known: https://github.com/dgraph-io/badger/issues/2207
+  spec: engines/badger-once
+  spec_first: no
+  evidence: the spec exists to omit the workaround of 007db417
+  failure: 'while opening memtables.*Create a new file'
+  signature: 'while opening memtables'
+  first_find: {seed: 2, cpu_s: 11.3}
+  native: {dir: engines/native, test: TestBadgerEmptyFile}
+
+- name: bbolt-first-start
+  project: bbolt
+  title: unopenable after a power failure during the first start
+  version: v1.5.1
+  known: https://github.com/etcd-io/etcd/issues/16596
+  spec: engines/bbolt
+  spec_first: yes
+  evidence: spec in 6e057ae9, cause in 03a2e3c8
+  failure: 'invalid database'
+  native: {dir: engines/native, test: TestBoltFirstStart}
+
+- name: read-alone
+  project: etcd Raft
+  title: a single-member group serves stale reads after a restart
+  version: v3.7.0
+  known: https://github.com/etcd-io/raft/pull/105
+  spec: etcdraft/alone
+  spec_first: no
+  evidence: the scenario exists to omit the workaround
+  native: {dir: etcdraft/native, test: TestSingleMemberRead}
+
+- name: leader-abdicates
+  project: etcd Raft
+  title: no leader is elected after the leader demotes itself
+  version: v3.7.0
+  known: https://github.com/etcd-io/etcd/issues/12359
+  spec: etcdraft/abdication
+  spec_first: no
+  evidence: the scenario exists to omit the workaround (06b0b42c)
+
+- name: franz-go-commit-reported-aborted
+  project: franz-go
+  title: a successful commit is reported as aborted
+  version: v1.22.3
+  known: https://github.com/twmb/franz-go/blob/v1.22.3/CHANGELOG.md
+  spec: kafka/rewind
+  spec_first: yes
+  evidence: found with the invoices spec of 4f912c78, which rewind preserves; cause in e24f10b8
+  failure: 'no record takes effect twice'
+  native: {dir: kafka/native, test: TestCommitReportedAborted}
+
+- name: raft-follower-forgotten
+  project: hashicorp/raft
+  title: the leader stops replicating to a follower
+  version: v1.7.3
+  known: https://github.com/hashicorp/raft/issues/612
+  spec: raftkv/steady
+  spec_first: no
+  evidence: the spec omits crashes, which clear the stall (a12da35f)
+  failure: 'clients are served.*503 node is not the leader'
+  first_find: {seed: 114, sweep: plain}
+
+- name: memberlist-lost-broadcast
+  project: memberlist
+  title: a broadcast is lost
+  version: v0.7.0
+  known: https://github.com/hashicorp/memberlist/pull/263
+  spec: memberlist/older/seedbed
+  spec_first: no
+  evidence: the spec disables the repair that hides the loss (8944aa9d)
+  failure: 'the replicas did not converge'
+  signature: 'divergence'
+  first_find: {seed: 20, sweep: plain}
+  native: {dir: memberlist/older/native, test: TestLostBroadcast}
+
+- name: tidwall-wal-torn-write
+  project: tidwall/wal
+  title: phantom entries after a torn write
+  version: v1.2.1
+  known: https://github.com/tidwall/wal/issues/21
+  spec: engines/tidwall
+  failure: 'nobody wrote this'
+  signature: 'nobody wrote this|log corrupt'
+  first_find: {seed: 5, cpu_s: 4.7}
+  native: {dir: engines/native, test: TestTidwallTornWrite}
+
+- name: read-before-commit
+  project: etcd Raft
+  title: a new leader serves stale reads
+  version: v3.1.1
+  known: https://github.com/etcd-io/etcd/issues/7331
+  fixed_in: v3.1.2
+  page: etcd-raft.md#a-new-leader-serves-stale-reads
+  spec: etcdraft/kv
+
+- name: pre-vote-old-refusals
+  project: etcd Raft
+  title: rejections from an earlier election count forever
+  version: v3.1.1
+  known: https://github.com/etcd-io/etcd/pull/8346
+  fixed_in: v3.5.35
+  page: etcd-raft.md#rejections-from-an-earlier-election-count-forever
+  spec: etcdraft/kv
+
+- name: pre-vote-lower-term
+  project: etcd Raft
+  title: members with different terms never elect a leader
+  version: v3.1.1
+  known: https://github.com/etcd-io/etcd/issues/8243
+  fixed_in: v3.5.35
+  page: etcd-raft.md#members-with-different-terms-never-elect-a-leader
+  spec: etcdraft/kv
+
+- name: pre-vote-shorter-log
+  project: etcd Raft
+  title: a member with a higher term and a shorter log blocks elections
+  version: v3.3.27
+  known: https://github.com/etcd-io/etcd/issues/8501
+  fixed_in: v3.5.35
+  page: etcd-raft.md#a-member-with-a-higher-term-and-a-shorter-log-blocks-elections
+  spec: etcdraft/kv
+
+- name: acknowledged-too-early
+  project: etcd Raft
+  title: a single-member group acknowledges writes before they are durable
+  version: v3.5.35
+  known: https://github.com/etcd-io/etcd/issues/14370
+  fixed_in: v3.6.0
+  page: etcd-raft.md#a-single-member-group-acknowledges-writes-before-they-are-durable
+  spec: etcdraft/server
+
+- name: read-repeated
+  project: etcd Raft
+  title: a retried ReadIndex confirms unrelated reads
+  version: v3.6.0
+  known: https://github.com/etcd-io/raft/pull/397
+  fixed_in: v3.7.0
+  page: etcd-raft.md#a-retried-readindex-confirms-unrelated-reads
+  spec: etcdraft/server
+
+- name: etcd-wal-purged
+  project: etcd WAL
+  title: unreadable after old files are purged
+  version: v3.3.21
+  known: https://github.com/etcd-io/etcd/issues/11918
+  fixed_in: v3.3.22
+  page: storage-engines.md#etcd-wal-unreadable-after-old-files-are-purged
+  clean: 1000† (v3.3.27)
+  spec: engines/older/etcdwal
+  failure: 'walpb: crc mismatch'
+  first_find: {seed: 1, sweep: plain}
+
+- name: etcd-wal-torn-write
+  project: etcd WAL
+  title: unreadable after a torn write
+  version: v2.3.8
+  known: https://github.com/etcd-io/etcd/issues/6378
+  fixed_in: v3.0.0
+  page: storage-engines.md#etcd-wal-unreadable-after-a-torn-write
+  clean: 1000† (v3.3.27)
+  spec: engines/oldest/etcdwal
+  failure: 'walpb: crc mismatch'
+  first_find: {seed: 5, sweep: plain}
+
+- name: franz-go-failed-commit
+  project: franz-go
+  title: a failed commit is reported as committed
+  version: v1.21.3
+  known: https://github.com/twmb/franz-go/blob/v1.22.3/CHANGELOG.md
+  fixed_in: v1.21.4
+  page: kafka-clients.md#franz-go-a-failed-commit-is-reported-as-committed
+  clean: 100 (v1.22.3)
+  spec: kafka/older/invoices
+  spec_first: no
+  evidence: the fault kafka_server_error was written for this bug
+  failure: 'no offset is committed before its effect is durable'
+  first_find: {seed: 11, sweep: blind}
+
+- name: goleveldb-manifest
+  project: goleveldb
+  title: an empty manifest
+  version: v1.0.0
+  known: https://github.com/syndtr/goleveldb/pull/351
+  fixed_in: 126854a
+  page: storage-engines.md#goleveldb-an-empty-manifest
+  clean: 1000†
+  spec: engines/older/goleveldb
+  failure: 'manifest corrupted'
+  first_find: {seed: 2, sweep: plain}
+
+- name: raft-log-cache
+  project: hashicorp/raft
+  title: a gap in the log
+  version: v1.2.0
+  known: https://github.com/hashicorp/raft/pull/460
+  fixed_in: v1.3.0
+  page: servers.md#hashicorpraft-a-gap-in-the-log
+  clean: 123
+  spec: raftkv/older/disks
+  failure: 'panic: log not found'
+  signature: 'no server lacks an entry'
+  first_find: {seed: 17, sweep: plain}
+
+- name: raft-pre-vote-leader
+  project: hashicorp/raft
+  title: no leader with two servers of three
+  version: v1.7.0
+  known: https://github.com/hashicorp/raft/pull/605
+  fixed_in: v1.7.1
+  page: servers.md#hashicorpraft-no-leader-with-two-servers-of-three
+  clean: 3370
+  spec: raftkv/prevote/disks
+  failure: 'clients are served.*503 node is not the leader'
+  first_find: {seed: 37, sweep: plain}
+
+- name: nats-stream-deleted
+  project: NATS
+  title: a stream is deleted after a power failure
+  version: v2.10.22
+  known: https://github.com/nats-io/nats-server/issues/6188
+  fixed_in: v2.10.23
+  page: servers.md#nats-a-stream-is-deleted-after-a-power-failure
+  spec: nats/older/seedbed
+  failure: 'Detected orphaned stream'
+  first_find: {seed: 3, sweep: plain}
+
+- name: nats-votes-twice
+  project: NATS
+  title: a server votes twice in a term
+  version: v2.10.22
+  known: https://github.com/nats-io/nats-server/pull/5848
+  fixed_in: v2.10.23
+  page: servers.md#nats-a-server-votes-twice-in-a-term
+  clean: 30†
+  spec: nats/older/busy
+  failure: 'a server votes once in a term'
+  first_find: {seed: 1, sweep: plain}
+
+- name: nats-snapshot-corrupt
+  project: NATS
+  title: a partial snapshot replaces a complete one
+  version: v2.12.3
+  known: https://github.com/nats-io/nats-server/pull/8101
+  fixed_in: v2.12.9
+  page: servers.md#nats-a-partial-snapshot-replaces-a-complete-one
+  clean: 150† (v2.15.3)
+  spec: nats/old/seedbed
+  failure: 'Snapshot corrupt'
+  first_find: {seed: 11, sweep: 9fc9850}
+
+- name: nats-replicas-differ
+  project: NATS
+  title: replicas of a stream diverge
+  version: v2.10.22
+  known: https://github.com/nats-io/nats-server/pull/5957
+  fixed_in: v2.10.23
+  page: servers.md#nats-replicas-of-a-stream-diverge
+  clean: 20†
+  spec: nats/older/replicas
+  spec_first: no
+  evidence: crashes were removed from the spec to reach this bug (92ccdf78)
+  failure: 'both .* are at [0-9]+ of'
+  first_find: {seed: 16, sweep: plain}
+
+- name: raft-wal-unreadable
+  project: raft-wal
+  title: unreadable after tail truncation
+  version: v0.4.0
+  known: https://github.com/hashicorp/raft-wal/issues/31
+  fixed_in: v0.4.1
+  page: storage-engines.md#raft-wal-unreadable-after-tail-truncation
+  clean: 100†
+  spec: engines/older/raftwal
+  failure: 'sealed segment has no index block'
+  first_find: {seed: 1, sweep: plain}
