@@ -15,7 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/scenarios/raft"
 )
 
-// bug is a mutant of a model, or PROGRAM/NAME for a program in testdata that injects it with -bug NAME.
+// bug is a mutant of a model, or PROGRAM/NAME for a spec in testdata, whose program injects it with -bug NAME.
 type bug struct {
 	Name     string `json:"name"`
 	Scenario string `json:"scenario,omitempty"` // empty for a program
@@ -23,11 +23,17 @@ type bug struct {
 	HandAimed bool `json:"hand_aimed"`
 	// HeldOut bugs must not be used to choose the parameters of a search.
 	HeldOut bool `json:"held_out"`
+	// Easy bugs take blind search fewer than 300 seeds. They are controls, which show whether aiming hides common bugs.
+	Easy bool `json:"easy"`
+	// Symptom marks a bug of a released program. It cannot be switched off, so only violations that contain this text count.
+	Symptom string `json:"symptom,omitempty"`
 }
 
+// Choose a new bug by its cost under -compare blind alone, and assign it to a set before measuring any other strategy.
 var bugs = []bug{
 	{Name: "raft/figure8", Scenario: "raft/log"},
 	{Name: "vr/last-entry-decides", Scenario: "consensus/vr"},
+	{Name: "vr/epoch-without-its-log", Scenario: "consensus/vr-members"},
 	{Name: "store/snapshot-synced-late"},
 	{Name: "store/recovered-log-not-synced"},
 	{Name: "store/repair-in-place"},
@@ -35,13 +41,18 @@ var bugs = []bug{
 	{Name: "wal/segment-of-another-index", Scenario: "disk/wal", HandAimed: true},
 
 	{Name: "zab/last-zxid-decides", Scenario: "consensus/zab", HeldOut: true},
-	{Name: "zab/epoch-before-history", Scenario: "consensus/zab", HeldOut: true},
-	{Name: "store/manifest-in-place", HeldOut: true},
+	{Name: "raft/lease-broken-by-a-restart", Scenario: "raft/lease", HeldOut: true},
+	{Name: "vr/old-answer-ends-recovery", Scenario: "consensus/vr-memory", HeldOut: true},
+	{Name: "goleveldb/first-start", Symptom: "database entry point either missing or corrupted", HeldOut: true},
 	{Name: "store/log-removed-early", HeldOut: true},
 	{Name: "store/manifest-removed-first", HeldOut: true},
-	{Name: "raft/new-disk-old-member", Scenario: "raft/membership", HandAimed: true, HeldOut: true},
-	// Not rare, but it shows whether aiming hides an easy bug.
-	{Name: "raft/read-joins-the-question", Scenario: "raft/pipeline", HandAimed: true, HeldOut: true},
+	{Name: "zab/epoch-before-history", Scenario: "consensus/zab", HeldOut: true, Easy: true},
+	{Name: "store/manifest-in-place", HeldOut: true, Easy: true},
+	{Name: "raft/change-on-change", Scenario: "raft/membership", HandAimed: true, HeldOut: true, Easy: true},
+	{Name: "raft/new-disk-old-member", Scenario: "raft/membership", HandAimed: true, HeldOut: true, Easy: true},
+	{Name: "wal/removed-too-early", Scenario: "disk/wal", HandAimed: true, HeldOut: true, Easy: true},
+	{Name: "wal/failed-sync-taken-for-damage", Scenario: "disk/wal", HandAimed: true, HeldOut: true, Easy: true},
+	{Name: "wal/failing-sync-overtaken", Scenario: "disk/wal", HandAimed: true, HeldOut: true, Easy: true},
 }
 
 func (b bug) isProgram() bool { return b.Scenario == "" }
@@ -54,7 +65,7 @@ func (b bug) openScenario(ctx context.Context, root string, inject bool) (*harne
 		if err != nil {
 			return nil, err
 		}
-		if inject {
+		if inject && b.Symptom == "" {
 			w.Args = append(w.Args, "-bug", name)
 		}
 		return w.Scenario(ctx, os.Stderr)

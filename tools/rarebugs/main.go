@@ -1,4 +1,4 @@
-// Command rarebugs measures the CPU time that two search strategies take to find rare bugs: go run ./tools/rarebugs. See
+// Command rarebugs measures the CPU time that search strategies take to find rare bugs: go run ./tools/rarebugs. See
 // docs/explanation/aiming.md for the method.
 package main
 
@@ -37,7 +37,7 @@ func main() {
 func runBenchmark(ctx context.Context) error {
 	var j job
 	only := flag.String("only", "", "measure only the bugs whose name or group matches this `regexp`, such as 'held out'")
-	compare := flag.String("compare", "blind,default", "the baseline and the other `strategy`, of "+listStrategies())
+	compare := flag.String("compare", "blind,default", "the `strategies` to measure; the last is compared with each other one. Any of "+listStrategies())
 	asJSON := flag.Bool("json", false, "print every repetition as JSON")
 	flag.IntVar(&j.Repetitions, "repetitions", 10, "searches per bug and strategy")
 	flag.IntVar(&j.MaxSeeds, "seeds", 1000, "seeds after which a search gives up")
@@ -46,9 +46,8 @@ func runBenchmark(ctx context.Context) error {
 	switch j.Strategies = strings.Split(*compare, ","); {
 	case flag.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q; select bugs with -only", flag.Arg(0))
-	case len(j.Strategies) != 2 || j.Strategies[0] == j.Strategies[1] ||
-		strategies[j.Strategies[0]] == nil || strategies[j.Strategies[1]] == nil:
-		return fmt.Errorf("-compare %s: want two of %s, as in blind,default", *compare, listStrategies())
+	case !areDistinctStrategies(j.Strategies):
+		return fmt.Errorf("-compare %s: want one or more of %s, each at most once, as in blind,default", *compare, listStrategies())
 	case j.Repetitions < 1 || j.MaxSeeds < 1 || j.First < 1:
 		return errors.New("-repetitions, -seeds and -first must be at least 1")
 	}
@@ -63,8 +62,17 @@ func runBenchmark(ctx context.Context) error {
 	if *asJSON {
 		return json.NewEncoder(os.Stdout).Encode(results)
 	}
-	_, err = fmt.Print(formatReport(results, j.Strategies[0], j.Strategies[1]))
+	_, err = fmt.Print(formatReport(results, j.Strategies))
 	return err
+}
+
+func areDistinctStrategies(names []string) bool {
+	for i, name := range names {
+		if strategies[name] == nil || slices.Contains(names[:i], name) {
+			return false
+		}
+	}
+	return true
 }
 
 func listStrategies() string { return strings.Join(slices.Sorted(maps.Keys(strategies)), ", ") }
@@ -115,8 +123,10 @@ func measureBugs(ctx context.Context, j job, chosen []bug) ([]result, error) {
 
 // confirm reports progress, and checks that the finds are due to the bug.
 func (j job) confirm(ctx context.Context, r result) error {
-	baseline, other := j.Strategies[0], j.Strategies[1]
-	fmt.Fprintf(os.Stderr, "%s: %s %s, %s %s\n", j.Bug.Name, baseline, costPerFind(r.Searches[baseline]), other, costPerFind(r.Searches[other]))
+	fmt.Fprint(os.Stderr, r.formatRow(j.Strategies))
+	if j.Bug.Symptom != "" {
+		return nil
+	}
 	correct, err := j.Bug.openScenario(ctx, j.Root, false)
 	if err != nil {
 		return err

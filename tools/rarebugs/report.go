@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -48,26 +49,63 @@ func (b bug) group() string {
 	return set + ", " + faults
 }
 
-// formatReport is a Markdown table of the bugs, and the geometric mean of each group's gains.
-func formatReport(results []result, baseline, other string) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "| bug | group | %s: seeds / CPU s per find (finds) | %s | gain in CPU |\n|---|---|---:|---:|---:|\n", baseline, other)
+// formatReport is a Markdown table of the bugs, with the last strategy's gain over each other one, and each group's mean gains.
+func formatReport(results []result, names []string) string {
+	baselines, last := names[:len(names)-1], names[len(names)-1]
+	head := append([]string{"bug", "group", names[0] + ": seeds / CPU s per find (finds)"}, names[1:]...)
+	for _, baseline := range baselines {
+		head = append(head, "gain over "+baseline)
+	}
+	lines := []string{formatCells(head), "|---|---|" + strings.Repeat("---:|", len(head)-2) + "\n"}
 	var groups []string
-	logSums, counts := map[string]float64{}, map[string]int{}
 	for _, r := range results {
-		group, text := r.Bug.group(), "unknown"
-		if gain, known := r.gain(baseline, other); known {
-			if counts[group]++; counts[group] == 1 {
-				groups = append(groups, group)
-			}
-			logSums[group] += math.Log(gain)
-			text = fmt.Sprintf("%.2f", gain)
+		lines = append(lines, r.formatRow(names))
+		if len(baselines) > 0 && !slices.Contains(groups, r.Bug.group()) {
+			groups = append(groups, r.Bug.group())
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", r.Bug.Name, group,
-			costPerFind(r.Searches[baseline]), costPerFind(r.Searches[other]), text)
 	}
 	for _, group := range groups {
-		fmt.Fprintf(&b, "| geometric mean of %d | %s | | | **%.2f** |\n", counts[group], group, math.Exp(logSums[group]/float64(counts[group])))
+		members := slices.DeleteFunc(slices.Clone(results), func(r result) bool { return r.Bug.group() != group })
+		cells := append([]string{"geometric mean", group}, make([]string, len(names))...)
+		for _, baseline := range baselines {
+			cells = append(cells, "**"+formatGain(meanGain(members, baseline, last))+"**")
+		}
+		lines = append(lines, formatCells(cells))
 	}
-	return b.String()
+	return strings.Join(lines, "")
 }
+
+func (r result) formatRow(names []string) string {
+	cells := []string{"`" + r.Bug.Name + "`", r.Bug.group()}
+	if r.Bug.Easy {
+		cells[0] += " (easy)"
+	}
+	for _, name := range names {
+		cells = append(cells, costPerFind(r.Searches[name]).String())
+	}
+	for _, baseline := range names[:len(names)-1] {
+		cells = append(cells, formatGain(r.gain(baseline, names[len(names)-1])))
+	}
+	return formatCells(cells)
+}
+
+// meanGain is the geometric mean of the gains that are known.
+func meanGain(results []result, baseline, other string) (ratio float64, known bool) {
+	var logSum, count float64
+	for _, r := range results {
+		if gain, known := r.gain(baseline, other); known {
+			logSum += math.Log(gain)
+			count++
+		}
+	}
+	return math.Exp(logSum / count), count > 0
+}
+
+func formatGain(ratio float64, known bool) string {
+	if !known {
+		return "unknown"
+	}
+	return fmt.Sprintf("%.2f", ratio)
+}
+
+func formatCells(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }

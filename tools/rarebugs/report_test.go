@@ -16,10 +16,10 @@ func TestCappedSearchesCountInFull(t *testing.T) {
 		{bug{Name: "a"}, map[string][]repetition{"blind": {capped, found}, "default": {found, found}}},
 		{bug{Name: "b"}, map[string][]repetition{"blind": {found}, "default": {found}}},
 		{bug{Name: "c"}, map[string][]repetition{"blind": {capped}, "default": {capped}}},
-	}, "blind", "default")
+	}, []string{"blind", "default"})
 	assert.Contains(t, report, "| 120 / 4.00 (1) | 20 / 1.00 (2) | 4.00 |")
 	assert.Contains(t, report, "| > 100 / 3.00 (0) | unknown |")
-	assert.Contains(t, report, "| geometric mean of 2 | tuning, default faults | | | **2.00** |")
+	assert.Contains(t, report, "| geometric mean | tuning, default faults |  |  | **2.00** |")
 }
 
 func TestBugsOfModelsAreMutants(t *testing.T) {

@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"reflect"
+	"strings"
 	"syscall"
 	"time"
 
@@ -67,8 +69,9 @@ func (j job) measure(ctx context.Context) (result, error) {
 	}
 	s.RunSeed(0, harness.Options{}) // a program's first run takes its snapshot
 	for i := range j.Repetitions {
+		searches := searcher{scenario: s, symptom: j.Bug.Symptom, trials: map[uint64]trial{}}
 		for _, name := range j.Strategies {
-			found, err := search(s, name, j.First+uint64(i*j.MaxSeeds), j.MaxSeeds)
+			found, err := searches.search(name, j.First+uint64(i*j.MaxSeeds), j.MaxSeeds)
 			if err != nil {
 				return r, err
 			}
@@ -78,16 +81,49 @@ func (j job) measure(ctx context.Context) (result, error) {
 	return r, nil
 }
 
-func search(s *harness.Scenario, strategy string, first uint64, maxSeeds int) (r repetition, err error) {
-	began := cpuTime()
-	for seed := first; r.Seeds < maxSeeds && r.Seed == 0 && err == nil; seed++ {
-		run := s.Run(strategies[strategy](*s, seed), harness.Options{})
-		if r.Seeds, err = r.Seeds+1, run.Err; run.Verdict == checkers.Invalid {
+// searcher runs the searches of one repetition. Strategies draw the same plan for about half of the seeds; such a plan runs once,
+// and each strategy is charged for it.
+type searcher struct {
+	scenario *harness.Scenario
+	symptom  string
+	trials   map[uint64]trial // the first run of each seed
+}
+
+// trial is the outcome of one plan. It does not keep the plan: a growing heap would make garbage collection rarer for later strategies.
+type trial struct {
+	strategy string
+	cpu      time.Duration
+	found    bool
+}
+
+func (s searcher) search(strategy string, first uint64, maxSeeds int) (r repetition, err error) {
+	for seed := first; r.Seeds < maxSeeds && r.Seed == 0; seed++ {
+		t, err := s.trySeed(strategy, seed)
+		if err != nil {
+			return r, err
+		}
+		r.Seeds++
+		r.CPU += t.cpu.Seconds()
+		if t.found {
 			r.Seed = seed
 		}
 	}
-	r.CPU = (cpuTime() - began).Seconds()
-	return r, err
+	return r, nil
+}
+
+func (s searcher) trySeed(strategy string, seed uint64) (trial, error) {
+	drawPlan := func(strategy string) nemesis.Plan { return strategies[strategy](*s.scenario, seed) }
+	earlier, tried := s.trials[seed]
+	if tried && reflect.DeepEqual(drawPlan(earlier.strategy), drawPlan(strategy)) {
+		return earlier, nil
+	}
+	began := cpuTime()
+	run := s.scenario.Run(drawPlan(strategy), harness.Options{})
+	t := trial{strategy, cpuTime() - began, run.Verdict == checkers.Invalid && strings.Contains(run.Detail, s.symptom)}
+	if !tried {
+		s.trials[seed] = t
+	}
+	return t, run.Err
 }
 
 // rejectFalseAlarms runs each failing seed on the scenario without the bug.
