@@ -183,7 +183,7 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 		return r.list[i].applyVariants(names)
 	}
 	if r.open != nil && IsFile(base) {
-		if i := slices.IndexFunc(names, isAgainst); i >= 0 { // it decides what is compiled
+		if i := slices.IndexFunc(names, selectsBuild); i >= 0 {
 			base += "@" + names[i]
 			names = slices.Delete(names, i, i+1)
 		}
@@ -202,7 +202,7 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 }
 
 // OpenFiles has names that end in .yaml or .yml, in any case, be those of files, which open makes scenarios of. If the
-// name has the variant against=REV, open gets FILE@against=REV.
+// name has the variant against=REV, open gets FILE@against=REV, and likewise for with=MODULE:VERSION.
 func (r *Registry) OpenFiles(open func(file string) (*Scenario, error)) {
 	r.open, r.files = open, map[string]*Scenario{}
 }

@@ -105,6 +105,8 @@ func (s *Scenario) applyVariant(name string) (*Scenario, error) {
 		other.Space.Aim = sim.Million
 	case isAgainst(name):
 		return nil, fmt.Errorf("%s: only a cluster spec can be tested against a revision, and against only one", other.Name)
+	case selectsBuild(name):
+		return nil, fmt.Errorf("%s: only a cluster spec takes with=, once and without against=; separate modules by commas", other.Name)
 	case mix == nil:
 		return nil, fmt.Errorf("unknown variant %q of %s: %s", name, s.Name, variantHelp)
 	case !s.Space.Swarm:
@@ -117,6 +119,11 @@ func (s *Scenario) applyVariant(name string) (*Scenario, error) {
 
 // isAgainst recognises the variant that names a git revision to upgrade from.
 func isAgainst(variant string) bool { return strings.HasPrefix(variant, "against=") }
+
+// selectsBuild recognises the variants that decide what is compiled.
+func selectsBuild(variant string) bool {
+	return isAgainst(variant) || strings.HasPrefix(variant, "with=")
+}
 
 // applyVariants applies all of a name's variants, in turn.
 func (s *Scenario) applyVariants(names []string) (*Scenario, error) {

@@ -148,7 +148,11 @@ func (ro *roster) findObstacle(a Action, n *nodeState) string {
 		return "it is no member"
 	case a.Effect == promoteEffect && !n.nonVoter:
 		return "it is a voter"
-	case a.Effect != removeEffect && a.Effect != replaceEffect:
+	case a.Effect == promoteEffect && n.demoted && n.inDoubt:
+		return "a request to demote it may still be under way"
+	case a.Effect == demoteEffect && n.nonVoter:
+		return "it is a non-voter"
+	case !a.dropsVoter() && a.Effect != replaceEffect:
 		return ""
 	case n.inDoubt:
 		return "a request to add it may still be under way"
@@ -191,6 +195,10 @@ func (o *operator) perform(action string, n *nodeState) bool {
 	case promoteEffect:
 		o.insist(action, n)
 		n.nonVoter = false
+	case demoteEffect:
+		n.nonVoter, n.demoted = true, true
+		o.leastVoters[n.group] = min(o.leastVoters[n.group], o.countVoters(n.group))
+		o.insist(action, n)
 	case removeEffect:
 		o.remove(action, n)
 	case replaceEffect:

@@ -19,7 +19,8 @@ import (
 // a removal may have none of them: it then only starts or stops the subject.
 type Action struct {
 	Group string `yaml:"group"` // of the subject; may be empty if there is only one
-	// Effect is how the action changes the group's membership: "none", which is the default, "join", "promote", "remove" or "replace".
+	// Effect is how the action changes the group's membership: "none", which is the default, "join", "promote", "demote",
+	// "remove" or "replace".
 	Effect string `yaml:"effect"`
 
 	// Request is an HTTP method and a path. In it, Header and Body, {name} and {address} are the subject's, and {via} is the recipient.
@@ -53,12 +54,13 @@ const (
 	noEffect      = "none"
 	joinEffect    = "join"
 	promoteEffect = "promote"
+	demoteEffect  = "demote"
 	removeEffect  = "remove"
 	replaceEffect = "replace"
 )
 
 var (
-	effects       = []string{noEffect, joinEffect, promoteEffect, removeEffect, replaceEffect}
+	effects       = []string{noEffect, joinEffect, promoteEffect, demoteEffect, removeEffect, replaceEffect}
 	recipients    = []string{"any", "subject"}
 	startMoments  = []string{"before", "after"}
 	signalNumbers = map[string]int{"HUP": 1, "INT": 2, "QUIT": 3, "USR1": 10, "USR2": 12, "TERM": 15, "WINCH": 28}
@@ -88,6 +90,8 @@ func operatorsForm() form {
 
 func (a Action) changesMembership() bool { return a.Effect != "" && a.Effect != noEffect }
 
+func (a Action) dropsVoter() bool { return a.Effect == removeEffect || a.Effect == demoteEffect }
+
 // asksMembers reports whether the action has a recipient.
 func (a Action) asksMembers() bool { return a.Request != "" || a.Client }
 
@@ -116,7 +120,7 @@ func (w *World) partsOf(replace Action) (remove, join string) {
 // the other one has left.
 func (w *World) fewestVoters(g *Group) int {
 	least := min(nemesis.Majority(len(g.founders)), len(g.founders)-g.tolerated())
-	if len(w.actionsOf(g, func(a Action) bool { return a.Effect == removeEffect && a.asksMembers() })) > 0 {
+	if len(w.actionsOf(g, func(a Action) bool { return a.dropsVoter() && a.asksMembers() })) > 0 {
 		return max(least, 2)
 	}
 	return least
@@ -153,7 +157,7 @@ func (w *World) checkMeans(at string, a Action) error {
 	switch {
 	case a.Request != "" && a.Client, a.Signal != "" && a.asksMembers():
 		return w.errorAt(at, "has more than one of request, signal and client; keep one")
-	case a.Signal == "" && !a.asksMembers() && (!a.changesMembership() || a.Effect == promoteEffect):
+	case a.Signal == "" && !a.asksMembers() && (!a.changesMembership() || a.Effect == promoteEffect || a.Effect == demoteEffect):
 		return w.errorAt(at, "needs one of request, signal and client; for example: request: POST /snapshot")
 	case a.Signal != "" && a.signalNumber() == 0:
 		return w.errorAt(at+".signal", "%q is unknown; the choices are: %s", a.Signal, strings.Join(slices.Sorted(maps.Keys(signalNumbers)), ", "))
@@ -196,10 +200,10 @@ func (w *World) checkEffect(at string, a Action) error {
 		return w.errorAt(at, "%s has no node that could join; for example: spares: 1", g.title())
 	case a.Start == "after" && (a.To == "subject" || len(g.founders) < 2 && !a.NonVoter):
 		return w.errorAt(at+".start", "the request needs the subject, as its recipient or for a quorum of two; use start: before")
-	case a.Effect == promoteEffect && !has(func(a Action) bool { return a.NonVoter }):
+	case a.Effect == promoteEffect && !has(func(a Action) bool { return a.NonVoter || a.Effect == demoteEffect }):
 		return w.errorAt(at, "no action adds a non-voter to %s; add non_voter: true to a join", g.title())
-	case a.Effect == removeEffect && len(g.ids()) <= w.fewestVoters(g):
-		return w.errorAt(at, "%s must keep %d voters, so no node could be removed; add nodes or spares", g.title(), w.fewestVoters(g))
+	case a.dropsVoter() && len(g.ids()) <= w.fewestVoters(g):
+		return w.errorAt(at, "%s must keep %d voters, so no node could be %sd; add nodes or spares", g.title(), w.fewestVoters(g), a.Effect)
 	}
 	return nil
 }
@@ -313,6 +317,8 @@ func (w *World) drawMembershipChanges(d *nemesis.Drawing, g *Group) (steps []Ope
 		switch n, a := ro.node(step.Node), w.Operators[step.Action]; a.Effect {
 		case joinEffect, promoteEffect:
 			n.membership, n.nonVoter = member, a.NonVoter
+		case demoteEffect:
+			n.nonVoter, step.Target = true, w.drawSubject(d, g, n.id)
 		case removeEffect:
 			n.membership, step.Target = removed, w.drawSubject(d, g, n.id)
 		case replaceEffect:

@@ -57,6 +57,17 @@ func TestRemovalsLeaveAQuorumOfVoters(t *testing.T) {
 	assert.Zero(t, r.Contents.Get("actions: replace"))
 }
 
+func TestDemotionsLeaveAQuorumOfVoters(t *testing.T) {
+	const demote = `  demote: {request: "POST /demote/{name}", port: 80, effect: demote}`
+	for status, promotions := range map[string]int{"404": 1, "500": 0} { // 500 leaves the demotion in doubt
+		s := openFleet(t, strings.Replace(operated, "404", status, 1)+demote)
+		r, _ := runLogged(t, s, planOf(s, act("demote", 1), act("demote", 1), act("demote", 2), act("promote", 1)))
+		assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
+		assert.EqualValues(t, 1, r.Contents.Get("actions: demote"), status)
+		assert.EqualValues(t, promotions, r.Contents.Get("actions: promote"), status)
+	}
+}
+
 func TestARemovalInDoubtDelaysTheJoin(t *testing.T) {
 	for status, delayed := range map[string]bool{"404": false, "500": true} {
 		s := openFleet(t, strings.Replace(operated, "404", status, 1))

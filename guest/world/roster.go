@@ -46,6 +46,7 @@ type nodeState struct {
 
 	membership membership
 	nonVoter   bool
+	demoted    bool // at any time
 	inDoubt    bool // an attempt to change its membership had an unknown outcome, so it may yet take effect
 	held       bool // its program must not start
 	ready      bool // it has been, since its disk was new

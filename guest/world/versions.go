@@ -142,6 +142,9 @@ func (w *World) checkVersions(g *Group) error {
 
 // nameScenario has Against in the name as a hash, so that plans and commands still mean the same commit when a branch has moved.
 func (w *World) nameScenario(ctx context.Context) (string, error) {
+	if len(w.With) > 0 {
+		return w.Name + "@with=" + strings.Join(w.With, ","), nil
+	}
 	if w.Against == "" {
 		return w.Name, nil
 	}
@@ -199,6 +202,10 @@ func (w *World) openVersion(ctx context.Context, g *Group, v Version, inputs dig
 	var tree *checkout.Tree
 	var err error
 	switch {
+	case len(w.With) > 0 && (v.Revision+v.Module != "" || isCompiled(v.Program)):
+		return nil, w.errorAt(v.path, "@with needs a program that is built from the working tree")
+	case len(w.With) > 0:
+		tree, err = checkout.WithPins(ctx, o.Dir, w.With)
 	case v.Revision != "":
 		tree, err = checkout.Revision(ctx, o.Dir, v.Revision)
 	case v.Module == "":
@@ -218,7 +225,7 @@ func (w *World) openVersion(ctx context.Context, g *Group, v Version, inputs dig
 	}
 	defer tree.Release()
 	if o.Dir = tree.Dir; isPath(o.Package) && !isDirectory(joinPath(o.Dir, o.Package)) {
-		return nil, w.errorAt(v.path, "%s does not exist in %s", o.Package, v.Revision+v.Module)
+		return nil, w.errorAt(v.path, "%s does not exist in %s", o.Package, cmp.Or(v.Revision+v.Module, "the module"))
 	}
 	return w.buildProgram(ctx, v.path, o, inputs)
 }

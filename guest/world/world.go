@@ -62,6 +62,8 @@ type World struct {
 	Rollback *bool `yaml:"rollback"`
 	// Against, unless empty, is a git revision. Then each program has two versions: that commit's, and the working tree's.
 	Against string `yaml:"-"`
+	// With lists dependencies as MODULE:VERSION. The nodes' programs are built with these versions instead of those in their go.mod.
+	With []string `yaml:"-"`
 
 	// Operators are the actions that plans have, by name.
 	Operators map[string]Action `yaml:"operators"`

@@ -94,6 +94,11 @@ func Requires(ctx context.Context, dir, pkg string) bool {
 
 // WithDependency copies the module of dir, runs "go get query" in the copy, and returns the directory that corresponds to dir.
 func WithDependency(ctx context.Context, dir, query string) (*Tree, error) {
+	return copyModule(ctx, dir, "get", "--", query)
+}
+
+// copyModule copies the module of dir, and runs a go command that edits the copy's go.mod.
+func copyModule(ctx context.Context, dir string, edit ...string) (*Tree, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, err
@@ -105,7 +110,7 @@ func WithDependency(ctx context.Context, dir, query string) (*Tree, error) {
 	}); err != nil {
 		return nil, err
 	}
-	tree, err := fill("module", fmt.Sprintf("%s\x00%s\x00%x", dir, query, sum.Sum(nil)), func(to string) error {
+	tree, err := fill("module", fmt.Sprintf("%s\x00%s\x00%x", dir, edit, sum.Sum(nil)), func(to string) error {
 		if err := walkModule(root, func(name string, content []byte) error {
 			file := filepath.Join(to, name)
 			return errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, content, 0o644))
@@ -115,11 +120,11 @@ func WithDependency(ctx context.Context, dir, query string) (*Tree, error) {
 		if err := anchorReplacements(ctx, to, to, root); err != nil {
 			return err
 		}
-		if _, err := run(ctx, to, outsideWorkspace, "go", "get", "--", query); err != nil {
+		if _, err := run(ctx, to, outsideWorkspace, "go", edit...); err != nil {
 			return err
 		}
 		// This adds the requirements and checksums of the packages that the other version imports.
-		_, err := run(ctx, to, outsideWorkspace, "go", "list", "-mod=mod", "-e", "-deps", "./...")
+		_, err := run(ctx, to, outsideWorkspace, "go", "list", "-mod=mod", "-e", "-deps", "./...", "tool")
 		return err
 	})
 	if err != nil {

@@ -101,6 +101,15 @@ func TestModuleVersions(t *testing.T) {
 	assert.Equal(t, "[v1.0.0.go]", listFiles(t, copied.Dir, "example.com/lib"))
 	assert.Equal(t, "[v1.1.0.go]", listFiles(t, app, "example.com/lib"))
 
+	pinned, err := WithPins(t.Context(), app, []string{"lib:v1.0.0"})
+	require.NoError(t, err)
+	defer pinned.Release()
+	assert.Equal(t, "[v1.0.0.go]", listFiles(t, pinned.Dir, "example.com/lib"))
+	for pin, want := range map[string]string{"lib": "not MODULE:VERSION", "ib:v1.0.0": "requires no module", "lib:v1.9.0": "v1.9.0"} {
+		_, err = WithPins(t.Context(), app, []string{pin})
+		assert.ErrorContains(t, err, want)
+	}
+
 	published, err := Published(t.Context(), "example.com/lib@v1.0.0")
 	require.NoError(t, err)
 	defer published.Release()

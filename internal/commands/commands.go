@@ -37,12 +37,17 @@ func MainWith(campaign, worker RunFunc) {
 	}.Main()
 }
 
-// OpenSpec reads a cluster spec, compiles its programs, and returns its scenario. The file's name may be followed by @against=REV.
+// OpenSpec reads a cluster spec, compiles its programs, and returns its scenario. The file's name may be followed by @against=REV
+// or @with=MODULE:VERSION.
 func OpenSpec(file string, progress io.Writer) (*harness.Scenario, error) {
 	file, revision, _ := strings.Cut(file, "@against=")
+	file, pins, pinned := strings.Cut(file, "@with=")
 	w, err := world.Read(file)
 	if err != nil {
 		return nil, err
+	}
+	if pinned {
+		w.With = strings.Split(pins, ",")
 	}
 	w.Against = strings.ReplaceAll(revision, "%40", "@")
 	return w.Scenario(context.Background(), progress)

@@ -101,6 +101,9 @@ func (x *exchange) serveOffsetCommit(in *kmsg.OffsetCommitRequest) {
 			})
 		}
 	}
+	for _, p := range x.cluster.pipelines {
+		p.checkCommitOrder(x, in, q.Offsets)
+	}
 	submit(x, q, func(r *model.ErrorsResponse) {
 		out, results := kmsg.NewPtrOffsetCommitResponse(), r.Errs
 		for _, t := range in.Topics {

@@ -64,6 +64,7 @@ type pipelineConfig struct {
 	Group     string    `yaml:"group" example:"billing" doc:"The consumer group whose commits and lag are checked."`
 	Guarantee string    `yaml:"guarantee" choices:"at-least-once exactly-once" doc:"Default: at-least-once."`
 	Ordered   bool      `yaml:"ordered" doc:"Records of one key take effect in their order."`
+	Monotonic bool      `yaml:"monotonic_commits" doc:"No member of the group commits a lower offset after a higher one."`
 }
 
 type endpoint struct {
@@ -154,6 +155,8 @@ func (c *config) validatePipeline(at string, p pipelineConfig) error {
 	switch {
 	case p.To == nil && (p.Group == "" || p.Guarantee != "" || p.Ordered):
 		return service.Errorf(at+".to", `missing; for example: to: invoices, or to: {log: 'stored (\S+)'}`)
+	case p.Monotonic && p.Group == "":
+		return service.Errorf(at+".group", "monotonic_commits needs a group; for example: group: billing")
 	case p.From.Recovered != nil:
 		return service.Errorf(at+".from.recovered", "only a store of effects is listed; move it to the field to")
 	case p.From.Log != nil && p.Group != "":

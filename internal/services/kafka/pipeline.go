@@ -24,6 +24,7 @@ type pipeline struct {
 	records   []*occurrence                  // likewise
 	unread    []*occurrence                  // the records that the group has not committed yet
 	committed map[model.TopicPartition]int64 // the group's highest offsets
+	requested map[commitStream]hop           // the latest OffsetCommit, with Monotonic
 	listings  map[sim.NodeID][]*occurrence   // of the programs that have started, and not yet printed To.Recovered
 }
 

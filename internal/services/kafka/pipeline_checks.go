@@ -13,7 +13,7 @@ import (
 )
 
 // properties are nil where a pipeline does not guarantee them.
-type properties struct{ durable, once, isolated, ordered *checkers.Property }
+type properties struct{ durable, once, isolated, ordered, monotonic *checkers.Property }
 
 func (p *pipeline) registerProperties() {
 	run := p.cluster.run
@@ -26,6 +26,9 @@ func (p *pipeline) registerProperties() {
 	}
 	if p.Ordered {
 		p.ordered = run.Checks.Always(p.nameProperty("records of a key take effect in order"))
+	}
+	if p.Monotonic {
+		p.monotonic, p.requested = run.Checks.Always(p.nameProperty("a member's commits never go back")), map[commitStream]hop{}
 	}
 	if p.To != nil {
 		hasEffect := func(record *occurrence) bool { return len(record.effects) > 0 }

@@ -17,6 +17,7 @@ import (
 var (
 	topicToTopic = pipelineConfig{From: endpoint{Topic: "a"}, To: &endpoint{Topic: "b"}, Group: "g", Guarantee: exactlyOnce, Ordered: true}
 	atLeastOnce  = pipelineConfig{From: endpoint{Topic: "a"}, To: &endpoint{Topic: "b"}, Ordered: true}
+	monotonic    = pipelineConfig{From: endpoint{Topic: "a"}, Group: "g", Monotonic: true}
 	topicToStore = pipelineConfig{
 		From: endpoint{Topic: "a"}, Group: "g", Guarantee: exactlyOnce, Ordered: true,
 		To: &endpoint{Log: regexp.MustCompile(`stored (\w+)`), Recovered: regexp.MustCompile("recovered")},
@@ -45,6 +46,8 @@ func runPipeline(t *testing.T, settings pipelineConfig, actions string) harness.
 			case "commit":
 				offset, _ := strconv.ParseInt(words[1], 10, 64)
 				p.call(commit("", -1, offset))
+			case "reconnect":
+				p = c.connect(1)
 			case "expire":
 				c.injectFault(ExpireRecords{}, 1)
 				c.advance(time.Second)
@@ -83,6 +86,10 @@ func TestPipelineChecks(t *testing.T) {
 		{topicToTopic, "abort a x; b x", dirty},
 		{topicToTopic, "a x y; b y x; commit 2", swapped},
 		{topicToTopic, "a x y; b x y; commit 1", lagging},
+		{topicToTopic, "a x y; b x y; commit 2; commit 1", ""},
+		{monotonic, "a x y; commit 1; commit 1; commit 2", ""},
+		{monotonic, "a x y; commit 2; reconnect; commit 1", ""},
+		{monotonic, "a x y; commit 2; commit 1", `always "a member's commits never go back"`},
 		{atLeastOnce, "a x y; b x y x", ""},
 		{atLeastOnce, "a x y; b y", lost},
 		{topicToStore, "a x y; stored x; restart; stored x; stored y; recovered; commit 2", ""},
