@@ -5,6 +5,7 @@
 # known       the URL of an upstream description; without one the bug is new, and may have a related URL
 # fixed_in    the fixed version; page then links to the description, and clean counts the seeds swept on that version
 # spec        a cluster spec below realworld, without ".yaml", or a scenario of realworld/etcdraft
+# with        MODULE:VERSION, if the spec's go.mod has another release
 # spec_first  yes or no, with its evidence
 # failure     a regular expression for the plan's "--- FAIL" line
 # signature   one for the signature of a sweep's finding, if that differs
@@ -340,6 +341,21 @@
   failure: 'walpb: crc mismatch'
   first_find: {seed: 5, sweep: plain}
 
+- name: sarama-commit-order
+  project: sarama
+  title: concurrent commits move an offset back
+  version: v1.43.2
+  known: https://github.com/IBM/sarama/issues/2940
+  fixed_in: v1.43.3
+  page: kafka-clients.md#sarama-concurrent-commits-move-an-offset-back
+  clean: 50 (v1.62.0)
+  spec: kafka/sarama-group
+  with: sarama:v1.43.2
+  spec_first: no
+  evidence: the spec and its check were written after reading the fix
+  failure: 'commits never go back'
+  first_find: {seed: 6, cpu_s: 4.2}
+
 - name: franz-go-failed-commit
   project: franz-go
   title: a failed commit is reported as committed
@@ -365,6 +381,36 @@
   spec: engines/older/goleveldb
   failure: 'manifest corrupted'
   first_find: {seed: 2, sweep: plain}
+
+- name: raft-non-voter-campaigns
+  project: hashicorp/raft
+  title: a non-voter starts an election
+  version: v1.3.2
+  known: https://github.com/hashicorp/raft/commit/656e6c040d68562a9a6a31d4c3cbd03be29ca860
+  fixed_in: v1.3.3
+  page: servers.md#hashicorpraft-a-non-voter-starts-an-election
+  clean: 50 (v1.8.0)
+  spec: raftkv/full
+  with: raft:v1.3.2
+  spec_first: no
+  evidence: the spec and its check were written after reading the fix
+  failure: 'only voters start elections'
+  first_find: {seed: 1, cpu_s: 2.5}
+
+- name: raft-transfer-stuck
+  project: hashicorp/raft
+  title: a failed leadership transfer blocks writes
+  version: v1.3.6
+  known: https://github.com/hashicorp/raft/commit/f2fdbd651e1d824151bfb0f73aa297b8903632ac
+  fixed_in: v1.3.7
+  page: servers.md#hashicorpraft-a-failed-leadership-transfer-blocks-writes
+  clean: 50 (v1.8.0)
+  spec: raftkv/full
+  with: raft:v1.3.6
+  spec_first: no
+  evidence: the spec and its check were written after reading the fix
+  failure: 'writes resume after a leadership transfer'
+  first_find: {seed: 46, cpu_s: 29.2}
 
 - name: raft-log-cache
   project: hashicorp/raft

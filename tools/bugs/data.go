@@ -27,7 +27,7 @@ type bug struct {
 	Known, Related                string
 	FixedIn                       string `yaml:"fixed_in"`
 	Clean, Page                   string
-	Spec                          string
+	Spec, With                    string
 	SpecFirst                     string `yaml:"spec_first"`
 	Evidence                      string
 	Failure, Signature            string
@@ -50,6 +50,14 @@ var sweepMarks = map[string]string{"": "", "blind": "°", "plain": "‡", "9fc98
 func (b bug) isEtcdRaft() bool { return strings.HasPrefix(b.Spec, "etcdraft/") }
 
 func (b bug) specFile() string { return "realworld/" + b.Spec + ".yaml" }
+
+// scenario is the spec, built with the affected release.
+func (b bug) scenario() string {
+	if b.With == "" {
+		return b.specFile()
+	}
+	return b.specFile() + "@with=" + b.With
+}
 
 // listPlans returns the bug's plan, followed by its variants.
 func (b bug) listPlans() []string {

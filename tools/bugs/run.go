@@ -49,7 +49,7 @@ func (r *runner) measureFirstFind(b bug) (string, error) {
 	if _, err := r.replayPlans(b); err != nil { // fills the cache, so that compilation is not measured
 		return "", err
 	}
-	o := r.runSeedbed("sweep", b.specFile(), "--first="+signature.String(), "--seeds", r.seeds, "--workers=1", "--json",
+	o := r.runSeedbed("sweep", b.scenario(), "--first="+signature.String(), "--seeds", r.seeds, "--workers=1", "--json",
 		"--findings", filepath.Join("findings", b.Name))
 	var sweep struct {
 		Findings []struct {

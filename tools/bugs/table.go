@@ -81,6 +81,9 @@ func (b bug) formatCells() []string {
 	if b.isEtcdRaft() {
 		spec = "realworld/etcdraft/README.md"
 	}
+	if b.With != "" {
+		b.Spec += "@with=" + b.With
+	}
 	seed, cpu := unknown, unknown
 	if b.FirstFind.Seed > 0 {
 		seed = strconv.Itoa(b.FirstFind.Seed) + sweepMarks[b.FirstFind.Sweep]
