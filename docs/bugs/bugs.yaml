@@ -348,7 +348,7 @@
   known: https://github.com/IBM/sarama/issues/2940
   fixed_in: v1.43.3
   page: kafka-clients.md#sarama-concurrent-commits-move-an-offset-back
-  clean: 50 (v1.62.0)
+  clean: 200 (v1.62.0)
   spec: kafka/sarama-group
   with: sarama:v1.43.2
   spec_first: no
@@ -389,7 +389,7 @@
   known: https://github.com/hashicorp/raft/commit/656e6c040d68562a9a6a31d4c3cbd03be29ca860
   fixed_in: v1.3.3
   page: servers.md#hashicorpraft-a-non-voter-starts-an-election
-  clean: 50 (v1.8.0)
+  clean: 200 (v1.8.0)
   spec: raftkv/full
   with: raft:v1.3.2
   spec_first: no
@@ -404,7 +404,7 @@
   known: https://github.com/hashicorp/raft/commit/f2fdbd651e1d824151bfb0f73aa297b8903632ac
   fixed_in: v1.3.7
   page: servers.md#hashicorpraft-a-failed-leadership-transfer-blocks-writes
-  clean: 50 (v1.8.0)
+  clean: 200 (v1.8.0)
   spec: raftkv/full
   with: raft:v1.3.6
   spec_first: no
