@@ -65,7 +65,7 @@ func printResult(ctx context.Context, name string) error {
 		return err
 	}
 	os.Setenv("SEEDBED_OPTIMIZE", "portable") // the table gives the cost of the slower engine
-	machine, err := guest.Open(file, "") // without what an earlier call has compiled: that would take no time
+	machine, err := guest.Open(file, "")      // without what an earlier call has compiled: that would take no time
 	if err != nil {
 		return err
 	}
