@@ -26,7 +26,8 @@ const (
 	R14
 	R15
 
-	X0, X1  = AX, CX
+	X0      = AX
+	X1      = CX
 	noIndex = SP
 )
 
