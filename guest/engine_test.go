@@ -42,6 +42,9 @@ func runOnce(p *Program, args ...string) (o outcome) {
 }
 
 func TestOptimizationsKeepRuns(t *testing.T) {
+	if testing.Short() {
+		t.Skip("wazero compiles the program twice, which takes minutes under the race detector")
+	}
 	built, err := build.Build(t.Context(), build.Options{Dir: "testdata/compute", Stderr: os.Stderr})
 	require.NoError(t, err)
 	var programs []*Program
