@@ -45,7 +45,7 @@ func (c *Client) newProbe(o *Operation, try int) nemesis.Op {
 		if op.Key = keys[len(keys)-1]; len(keys) > 1 {
 			op.Key += strconv.Itoa(c.Number)
 		}
-		if len(keys) > 1 && o.Returns == Token { // an acquire that timed out may take its lock after the release, and keep it
+		if len(keys) > 1 && (o.Returns == Token || c.workload.Workload == Lock) { // an acquire that timed out may take its lock after the release, and keep it
 			op.Key += "0" + strconv.Itoa(try)
 		}
 	}

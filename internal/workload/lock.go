@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -13,7 +14,8 @@ import (
 )
 
 // Lock is a lock or a lease for each key. An acquire of the plan tries once, holds the lock for a while, and releases it. Its value
-// names the owner, so that a late release cannot free the lock of another acquire.
+// names the owner, so that a late release cannot free the lock of another acquire. A renew of the plan does the same, but first waits
+// for up to three leases and renews the lock, so that some renewals race with its expiry.
 var Lock = &Workload{
 	Name:    "lock",
 	Levels:  []Level{{Name: "linearizable", Property: "a lock has one holder, until it is released", Fresh: true, Check: checkLocks}},
@@ -29,6 +31,11 @@ var Lock = &Workload{
 			OpKind:  nemesis.OpKind{Kind: "release", Key: true, Value: true}, // never drawn: holdLock calls it
 			Returns: Found,
 			Input:   func(r *Request) any { return release{r.Key, r.Value} },
+		}, {
+			OpKind:   nemesis.OpKind{Kind: "renew", Weight: 1, Key: true, Value: true, Arg: drawRenewal},
+			Optional: true, Needs: "acquire", Returns: Found, Prepare: prepareRenewal, Perform: holdLock,
+			Input:  func(r *Request) any { return renew{r.Key, r.Value} },
+			Output: func(_ *Request, result *Result) (any, error) { return renewed(result.OK), nil },
 		},
 	},
 }
@@ -36,6 +43,8 @@ var Lock = &Workload{
 type (
 	acquire  struct{ Lock, Owner string }
 	release  struct{ Lock, Owner string }
+	renew    struct{ Lock, Owner string }
+	renewed  bool
 	acquired struct {
 		OK    bool
 		Token int64 // 0 if the system has no fencing tokens
@@ -44,6 +53,14 @@ type (
 
 func (a acquire) String() string { return "acquire " + a.Lock + " as " + a.Owner }
 func (r release) String() string { return "release " + r.Lock + " as " + r.Owner }
+func (r renew) String() string   { return "renew " + r.Lock + " as " + r.Owner }
+
+func (r renewed) String() string {
+	if r {
+		return "renewed"
+	}
+	return "expired"
+}
 
 func (a acquired) String() string {
 	switch {
@@ -59,21 +76,37 @@ func drawHoldTime(_ nemesis.Op, _ []nemesis.Op, below func(n int) int) string {
 	return (time.Duration(1<<below(10)) * time.Millisecond).String()
 }
 
+func drawRenewal(op nemesis.Op, earlier []nemesis.Op, below func(n int) int) string {
+	return fmt.Sprint(drawHoldTime(op, earlier, below), " ", below(3000))
+}
+
+func prepareRenewal(r *Request, arg string) {
+	var hold string
+	_, _ = fmt.Sscan(arg, &hold, &r.renewAt) // a probe has neither
+	r.hold, _ = time.ParseDuration(hold)
+}
+
 // holdLock also releases after an unknown outcome, since the lock may be held then.
 func holdLock(c *Client, r Request) bool {
-	result, outcome := c.Call(r)
-	if outcome == sim.OK && result.OK {
+	result, outcome := c.Call(Request{Kind: "acquire", Key: r.Key, Value: r.Value})
+	held := outcome == sim.OK && result.OK
+	if held && r.Kind == "renew" {
+		c.Sleep(c.clients.Lease / 1000 * time.Duration(r.renewAt))
+		renewal, renewalOutcome := c.Call(r)
+		held = renewalOutcome == sim.OK && renewal.OK
+	}
+	if held {
 		c.Sleep(r.hold)
 	}
 	if outcome == sim.Info || result.OK {
 		c.CallUntilOK(Request{Kind: "release", Key: r.Key, Value: r.Value})
 	}
-	return outcome == sim.OK && result.OK
+	return held
 }
 
 // checkLocks checks mutual exclusion, that fencing tokens grow, and that releases free locks.
 // An owner holds its lock for certain from the return of its acquire until it calls release,
-// but no longer than History.Lease from the call of its acquire.
+// but no longer than History.Lease from the call of its acquire. A successful renewal gives the same guarantee.
 func checkLocks(h *History) checkers.Result {
 	var holds []*sim.Op
 	releasedAt := map[release]uint64{}
@@ -115,7 +148,35 @@ func checkLocks(h *History) checkers.Result {
 			}
 		}
 	}
+	if r := checkRenewals(h, holds, releasedAt); r.Verdict != checkers.Valid {
+		return r
+	}
 	return findLeakedLock(h.Ops)
+}
+
+// checkRenewals looks for an acquire within a renewed lease. A renewal also claims that its owner has held the lock ever since it
+// acquired it.
+func checkRenewals(h *History, holds []*sim.Op, releasedAt map[release]uint64) checkers.Result {
+	for _, renewal := range h.Ops {
+		if renewal.Output != renewed(true) {
+			continue
+		}
+		r := renewal.Input.(renew)
+		own := holds[slices.IndexFunc(holds, func(op *sim.Op) bool { return op.Input == acquire(r) })]
+		until := cmp.Or(releasedAt[release(r)], math.MaxUint64)
+		for _, other := range holds {
+			inLease := h.Lease == 0 || other.Ended < renewal.Invoked.Add(h.Lease)
+			if other.Input.(acquire).Lock != r.Lock || other.Call <= own.Return || other.Return >= until || !inLease {
+				continue
+			}
+			ops := []*sim.Op{own, renewal, other}
+			slices.SortFunc(ops, func(a, b *sim.Op) int { return cmp.Compare(a.Call, b.Call) })
+			return checkers.Result{Verdict: checkers.Invalid, Anomaly: "renewed lease lost", Ops: ops,
+				Detail: fmt.Sprintf("%v acquired lock %s at %v, although %v had acquired it at %v and renewed it at %v",
+					other.Client, r.Lock, other.Ended, own.Client, own.Ended, renewal.Ended)}
+		}
+	}
+	return checkers.Result{Verdict: checkers.Valid}
 }
 
 // findLeakedLock looks for an acquire that found its lock taken although nobody can have held it, or competed for it.

@@ -24,6 +24,7 @@ type Request struct {
 	Duration time.Duration `json:"duration,omitempty"` // for which a watch stays open
 
 	hold     time.Duration // for which a lock is kept
+	renewAt  int           // the time between an acquire and its renewal, in thousandths of the lease
 	distance int           // of a read's offset from the end of the log; negative for its start
 	probe    bool          // a read of a log succeeds only if it delivers a record
 	batch    []Position    // see Positions

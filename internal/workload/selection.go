@@ -24,7 +24,7 @@ type Selected struct {
 // Choices name the parts of a Selection.
 type Choices struct {
 	Models []string // none means the first of Names
-	// Operations may be qualified, as in "set.add". A workload of which none is named offers all.
+	// Operations may be qualified, as in "set.add". A workload of which none is named offers all but the optional ones.
 	Operations []string
 	// Levels apply to each workload that has one of that name. Others guarantee their strongest.
 	Levels []string
@@ -76,7 +76,7 @@ func (s Selection) selectOperations(names []string) error {
 			}
 		}
 		if w.Offered == nil {
-			w.Offered = w.Operations
+			w.Offered = slices.DeleteFunc(slices.Clone(w.Operations), func(o *Operation) bool { return o.Optional })
 		}
 	}
 	for _, name := range names {

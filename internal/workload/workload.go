@@ -45,6 +45,8 @@ type Operation struct {
 	ReadOnly bool
 	// Stores is set if the operation adds data. A history without such an operation checks nothing.
 	Stores bool
+	// Optional operations are used only if the spec lists them.
+	Optional bool
 	// Needs is another operation without which this one cannot be used.
 	Needs   string
 	Returns Shape

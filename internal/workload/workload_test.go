@@ -92,6 +92,8 @@ func (s *store) apply(r *Request) (result Result) {
 		result.Value = s.dequeue(key)
 	case "acquire":
 		result = s.acquire(key, r.Value)
+	case "renew":
+		result.OK = s.renew(key, r.Value)
 	case "release":
 		if s.values[key] == r.Value && !s.hits("leaks") {
 			delete(s.values, key)
@@ -145,6 +147,17 @@ func (s *store) acquire(key, owner string) Result {
 	return Result{OK: true, Number: s.numbers[key]}
 }
 
+func (s *store) renew(key, owner string) bool {
+	now := s.run.World.Now()
+	if s.values[key] != owner || s.lease != 0 && now >= s.expires[key] {
+		return s.bug == "revives"
+	}
+	if s.bug != "ignores renewals" {
+		s.expires[key] = now.Add(s.lease)
+	}
+	return true
+}
+
 // flakyTransport refuses some requests, loses some responses, and applies some requests long after their timeout.
 type flakyTransport struct {
 	*sim.Proc
@@ -181,11 +194,12 @@ func (t flakyTransport) Attempt(_ sim.NodeID, _ *Operation, r *Request) Reply {
 // system is a store, and what its spec says.
 type system struct {
 	models, level, bug string
+	operations         string
 	lease, claimed     time.Duration
 }
 
 func (sys system) scenario(t testing.TB) *harness.Scenario {
-	selection, err := Select(Choices{Models: strings.Fields(sys.models), Levels: strings.Fields(sys.level)})
+	selection, err := Select(Choices{Models: strings.Fields(sys.models), Operations: strings.Fields(sys.operations), Levels: strings.Fields(sys.level)})
 	require.NoError(t, err)
 	space := nemesis.DefaultSpace("store")
 	space.Faults, space.OpKinds, space.Duration = nil, selection.OpKinds(), nemesis.Range[time.Duration]{Min: 10 * time.Second, Max: 10 * time.Second}
@@ -211,6 +225,10 @@ func (sys system) scenario(t testing.TB) *harness.Scenario {
 	}
 }
 
+func renewingSystem(bug string) system {
+	return system{models: "lock", operations: "acquire renew release", bug: bug, lease: 300 * time.Millisecond, claimed: 300 * time.Millisecond}
+}
+
 func TestCorrectSystemsAreValid(t *testing.T) {
 	systems := []system{
 		{models: "keys list-append set bank queue lock"},
@@ -220,6 +238,8 @@ func TestCorrectSystemsAreValid(t *testing.T) {
 		{models: "queue", level: "exactly-once", bug: "reorders"},
 		{models: "queue", level: "at-least-once", bug: "redelivers"},
 		{models: "lock", lease: 100 * time.Millisecond, claimed: 100 * time.Millisecond},
+		{models: "lock", operations: "acquire renew release"},
+		renewingSystem(""),
 	}
 	for _, w := range []*Workload{Keys, Register, Lists, ListAppend, ReadWrite, Set, Counter, Bank, Queue, Lock} {
 		for _, l := range w.Levels {
@@ -255,6 +275,9 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{models: "lock", bug: "leaks"}:                              `leaked lock`,
 		{models: "lock", bug: "reuses"}:                             `nonmonotonic fencing token`,
 		{models: "lock", lease: time.Millisecond, claimed: 1 << 30}: `mutual exclusion violated`,
+		renewingSystem("revives"):                                   `renewed lease lost`,
+		renewingSystem("ignores renewals"):                          `renewed lease lost`,
+		renewingSystem("refuses renew"):                             `"clients are served"`,
 		{models: "keys bank", bug: "half"}:                          `"bank: no money is created or lost"`,
 		{models: "keys", bug: "refuses delete"}:                     `"clients are served".*: delete\n`,
 		{models: "rw-register", bug: "keeps aborted"}:               `G1a`,
