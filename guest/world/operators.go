@@ -40,6 +40,8 @@ type Action struct {
 	// To is the recipient: "subject", or "any" for one member after the other until one succeeds. The default is "subject" for an action
 	// without an effect, and "any" for all others.
 	To string `yaml:"to"`
+	// MaxCount is the most times that a plan performs an action without an effect; 0 means 3.
+	MaxCount int `yaml:"max_count"`
 	// Start says whether the subject of a join starts "before" the request, which is the default, or "after" it has succeeded.
 	Start string `yaml:"start"`
 	// NonVoter has the subject of a join not count towards quorums until it is promoted.
@@ -81,6 +83,7 @@ func operatorsForm() form {
 		optional("signal", "A signal for the subject, in place of a request.", textForm("HUP")),
 		optional("client", "The client program performs the action, in place of a request.", flagForm()),
 		optional("to", "The recipient. Default: subject without an effect, and any member with one.", choiceForm(recipients)),
+		optional("max_count", "The most times that a plan performs an action without an effect. Default: 3.", integerForm("10", "a count", 1, 1000)),
 		optional("start", "Whether the subject of a join starts before or after the request. Default: before.", choiceForm(startMoments)),
 		optional("non_voter", "The subject of a join does not vote until it is promoted.", flagForm()),
 		optional("remove", "The action with which a replacement begins.", textForm("remove")),
@@ -190,6 +193,8 @@ func (w *World) checkEffect(at string, a Action) error {
 	switch {
 	case a.Effect != joinEffect && (a.Start != "" || a.NonVoter):
 		return w.errorAt(at, "start and non_voter belong to a join; add effect: join, or remove them")
+	case a.MaxCount < 0 || a.MaxCount > 0 && a.changesMembership():
+		return w.errorAt(at+".max_count", "must be positive, and belongs to an action without an effect; a plan has up to five membership changes")
 	case a.Effect != replaceEffect && a.Remove+a.Join != "":
 		return w.errorAt(at, "remove and join name the parts of a replacement; add effect: replace, or remove them")
 	case a.Effect == replaceEffect && a.asksMembers():
@@ -271,7 +276,7 @@ func (w *World) drawActions(p *nemesis.Plan, d *nemesis.Drawing) {
 			add(w.drawMembershipChanges(d, g))
 		}
 		for _, name := range w.actionsOf(g, func(a Action) bool { return !a.changesMembership() }) {
-			steps := make([]Operate, d.Below(4))
+			steps := make([]Operate, d.Below(1+cmp.Or(w.Operators[name].MaxCount, 3)))
 			for i := range steps {
 				steps[i] = Operate{w.drawSubject(d, g, g.ids()[d.Below(len(g.ids()))]), name}
 			}

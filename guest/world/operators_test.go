@@ -106,6 +106,22 @@ func TestASweepTellsOfActionsThatNeverSucceed(t *testing.T) {
 	assert.Contains(t, remarks[0].Detail, "HTTP 404 (1×)")
 }
 
+func TestMaxCountBoundsTheActionsOfAPlan(t *testing.T) {
+	s := openFleet(t, operated+"  rotate: {signal: USR1, max_count: 8}")
+	most := map[string]int{}
+	for seed := range uint64(100) {
+		counts := map[string]int{}
+		for _, e := range s.Plan(seed + 1).Faults {
+			if o, ok := e.Fault.(Operate); ok {
+				counts[o.Action]++
+				most[o.Action] = max(most[o.Action], counts[o.Action])
+			}
+		}
+	}
+	assert.Equal(t, 8, most["rotate"])
+	assert.Equal(t, 3, most["reload"])
+}
+
 func TestDrawnActionsRaiseNoFalseAlarm(t *testing.T) {
 	s := openFleet(t, strings.ReplaceAll(operated, "404", "200")+"upgrade: {args: -batch 2}")
 	var done harness.Contents
