@@ -69,6 +69,7 @@ func (w *World) clientGroup() Group {
 	if w.Module != "" {
 		g.Module = "." // the client is relative to the spec, with or without faults
 	}
+	g.runsClient = true
 	if !w.Clients.hasAllFaults() {
 		g.Faults.Only = w.Clients.Faults
 	}
@@ -83,7 +84,7 @@ func (w *World) openClient(ctx context.Context, versions [][]*executable, inputs
 	case len(c.Faults) > 0:
 		opened = versions[len(versions)-1][0].openedProgram
 	default:
-		g, v := &Group{Tags: w.Tags, Ldflags: w.Ldflags}, Version{Program: c.Program, path: "clients.program"}
+		g, v := &Group{Tags: w.Tags, Ldflags: w.Ldflags, runsClient: true}, Version{Program: c.Program, path: "clients.program"}
 		if opened, err = w.openVersion(ctx, g, v, inputs, progress); err != nil {
 			return nil, err
 		}

@@ -52,6 +52,15 @@ func TestAClientProgramIsCheckedAndShrunk(t *testing.T) {
 	assert.LessOrEqual(t, len(small.Plan().Ops), 4, "of %d", len(r.Plan.Ops))
 }
 
+func TestPinsLeaveTheClientProgramAlone(t *testing.T) {
+	w := mustReadText(t, "program: .\nnodes: 1\n"+linesClient)
+	w.Folder, w.With = "testdata/lines", []string{"absent:v1.0.0"}
+	_, err := w.Scenario(t.Context(), os.Stderr)
+	require.ErrorContains(t, err, "requires no module")
+	_, err = w.openClient(t.Context(), nil, w.newDigest(), os.Stderr)
+	assert.NoError(t, err)
+}
+
 func TestFaultsStrikeTheClientMachine(t *testing.T) {
 	s, struck := openLines(t, "", linesClient+"\n  faults: [crash, kill, pause, isolate]"), int64(0)
 	for seed := range uint64(6) {

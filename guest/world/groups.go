@@ -46,7 +46,8 @@ type Group struct {
 
 	// configure, if set, edits the options of each node in each run. It is for groups that this package adds, whose programs then
 	// start with exactly those options.
-	configure func(r *harness.Run, o *guest.Options)
+	configure  func(r *harness.Run, o *guest.Options)
+	runsClient bool // its program is that of the clients, which World.With leaves alone
 
 	// Set by World.resolve.
 	path     string       // prefix of its fields in errors: "groups.store.", or empty for the top level

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -167,12 +168,12 @@ type executable struct {
 
 // openVersions compiles the versions of all nodes, each once, and returns them by node.
 func (w *World) openVersions(ctx context.Context, inputs digest, progress io.Writer) ([][]*executable, error) {
-	opened := map[[6]string]*executable{}
+	opened := map[[7]string]*executable{}
 	byNode := make([][]*executable, len(w.Nodes))
 	for i, n := range w.Nodes {
 		for _, v := range w.versionsOf(n) {
 			g := n.group
-			key := [...]string{g.Module, g.Tags.String(), g.Ldflags, v.Program, v.Module, v.Revision}
+			key := [...]string{g.Module, g.Tags.String(), g.Ldflags, v.Program, v.Module, v.Revision, strconv.FormatBool(g.runsClient && len(w.With) > 0)}
 			if opened[key] == nil {
 				program, err := w.openVersion(ctx, g, v, inputs, progress)
 				if err != nil {
@@ -201,10 +202,10 @@ func (w *World) openVersion(ctx context.Context, g *Group, v Version, inputs dig
 	}
 	var tree *checkout.Tree
 	var err error
-	switch {
-	case len(w.With) > 0 && (v.Revision+v.Module != "" || isCompiled(v.Program)):
+	switch pinned := len(w.With) > 0 && !g.runsClient; {
+	case pinned && (v.Revision+v.Module != "" || isCompiled(v.Program)):
 		return nil, w.errorAt(v.path, "@with needs a program that is built from the working tree")
-	case len(w.With) > 0:
+	case pinned:
 		tree, err = checkout.WithPins(ctx, o.Dir, w.With)
 	case v.Revision != "":
 		tree, err = checkout.Revision(ctx, o.Dir, v.Revision)
