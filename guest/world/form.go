@@ -166,6 +166,7 @@ func faultsForm() form {
 		optional("time", "Length of the fault phase. Default: 20s.", durationForm("30s")),
 		optional("calm", "Time without faults in which the cluster forms.", durationForm("10s")),
 		optional("blind", "No faults are aimed at syncs, renames, connections or log lines.", flagForm()),
+		optional("density", "The number of randomly timed faults, as a percentage. Default: 100.", integerForm("30", "a percentage", 1, 100)),
 		optional("all_end", "Every fault ends. Otherwise a minority of the nodes may stay broken.", flagForm()),
 		optional("exact_timers", "No timer fires late, and no goroutine is held in virtual time.", flagForm()),
 		optional("no_preemption", "Goroutines switch only when they block or their time slice ends.", flagForm()),

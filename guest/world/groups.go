@@ -306,6 +306,7 @@ var plannedKinds = []string{upgradeKind, operateKind}
 func (w *World) faultSpace() nemesis.Space {
 	w = w.resolve()
 	s := w.commonFaultSpace()
+	thinFaults(s.Faults, w.Faults.Density)
 	if w.isPlain() {
 		return s
 	}

@@ -234,6 +234,22 @@ func (w *World) commonFaultSpace() nemesis.Space {
 	return s
 }
 
+// thinFaults reduces the mean number of faults of each repeatable kind to a percentage.
+func thinFaults(kinds []nemesis.FaultKind, percent int) {
+	if percent <= 0 || percent >= 100 {
+		return
+	}
+	for i, k := range kinds {
+		if k.Count.Max < 2 {
+			continue
+		}
+		// Automatic aiming uses only kinds that may repeat, so the share of plans does what the count cannot.
+		count := nemesis.Range[int]{Min: k.Count.Min * percent / 100, Max: max(k.Count.Max*percent/100, 2)}
+		share := int64(cmp.Or(k.Share, sim.Million/2)) * int64(percent*(k.Count.Min+k.Count.Max)) / int64(100*(count.Min+count.Max))
+		kinds[i].Count, kinds[i].Share = count, min(sim.PPM(share), sim.Million)
+	}
+}
+
 // buildRun adds the programs, their clients and the workload to a run, with all checks.
 func (w *World) buildRun(r *harness.Run, c cluster) {
 	for _, list := range c.versions {

@@ -197,6 +197,8 @@ type Faults struct {
 	Calm    time.Duration `yaml:"calm"`    // before them, in which the cluster forms
 	// AllEnd has every fault end. Otherwise a minority of the nodes may stay crashed or cut off, which a cluster with a quorum survives.
 	AllEnd bool `yaml:"all_end"`
+	// Density is the number of randomly timed faults, as a percentage of the default; 0 means 100.
+	Density int `yaml:"density"`
 	// ExactTimers keeps timers from firing late, and goroutines from being held in virtual time.
 	ExactTimers bool `yaml:"exact_timers"`
 	// NoPreemption has goroutines switch only when they block or their time slice ends. It implies ExactTimers.
