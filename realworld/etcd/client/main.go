@@ -4,6 +4,7 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"sync"
 	"time"
 
@@ -21,6 +22,7 @@ type performer func(ctx context.Context, etcd *clientv3.Client, op sdk.Op) (sdk.
 var performers = map[string]performer{"keys": useKeys, "list-append": transact, "log": useLog, "lock": useLock, "operator": operate}
 
 func main() {
+	flag.Parse()
 	sdk.Serve(func(ctx context.Context, op sdk.Op) (sdk.Result, error) {
 		etcd, err := connect(op.Node)
 		if err != nil {
@@ -95,19 +97,4 @@ func transact(ctx context.Context, etcd *clientv3.Client, op sdk.Op) (result sdk
 		return nil
 	}, concurrency.WithAbortContext(ctx))
 	return result, err
-}
-
-// leaseSeconds is well above the spec's lease, since the servers' clocks may run fast.
-const leaseSeconds = 5
-
-// useLock keeps a lock as a key with a lease. The revision that created it is the fencing token.
-func useLock(ctx context.Context, etcd *clientv3.Client, op sdk.Op) (sdk.Result, error) {
-	if op.Kind == "release" {
-		return commitIf(ctx, etcd, clientv3.Compare(clientv3.Value(op.Key), "=", op.Value), clientv3.OpDelete(op.Key))
-	}
-	lease, err := etcd.Grant(ctx, leaseSeconds)
-	if err != nil {
-		return sdk.Result{}, errors.Join(sdk.ErrRefused, err)
-	}
-	return commitIf(ctx, etcd, clientv3.Compare(clientv3.CreateRevision(op.Key), "=", 0), clientv3.OpPut(op.Key, op.Value, clientv3.WithLease(lease.ID)))
 }

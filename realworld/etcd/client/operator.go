@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -11,8 +12,17 @@ import (
 	"github.com/seedbed-sim/seedbed/sdk"
 )
 
+var retained = flag.Int64("retained", 0, "the number of past revisions that a compaction keeps")
+
 // operate does what etcdctl does for the spec's operators. op.Key is the subject. Joins and removals may be repeated.
 func operate(ctx context.Context, etcd *clientv3.Client, op sdk.Op) (_ sdk.Result, err error) {
+	switch op.Kind {
+	case "compact":
+		return sdk.Result{}, compact(ctx, etcd)
+	case "defragment":
+		_, err = etcd.Defragment(ctx, op.Key+":2379")
+		return sdk.Result{}, err
+	}
 	peerURL := "http://" + op.Key + ":2380"
 	members, err := etcd.MemberList(ctx)
 	if err != nil {
@@ -25,10 +35,6 @@ func operate(ctx context.Context, etcd *clientv3.Client, op sdk.Op) (_ sdk.Resul
 		}
 	}
 	switch {
-	case op.Kind == "compact":
-		err = compact(ctx, etcd)
-	case op.Kind == "defragment":
-		_, err = etcd.Defragment(ctx, op.Key+":2379")
 	case op.Kind == "transfer":
 		_, err = etcd.MoveLeader(ctx, id)
 	case op.Kind == "join" && id == 0:
@@ -47,8 +53,8 @@ func compact(ctx context.Context, etcd *clientv3.Client) error {
 	if err != nil {
 		return err
 	}
-	if _, err = etcd.Compact(ctx, got.Header.Revision); errors.Is(err, rpctypes.ErrCompacted) {
-		return nil // nothing was written since the last time
+	if _, err = etcd.Compact(ctx, max(got.Header.Revision-*retained, 1)); errors.Is(err, rpctypes.ErrCompacted) {
+		return nil // too little was written since the last time
 	}
 	return err
 }
