@@ -319,10 +319,16 @@ func (o *operator) listRecipients(a Action, n *nodeState) []sim.NodeID {
 		return []sim.NodeID{n.id}
 	}
 	ids := o.members(n.group)
-	if n.membership == leaving { // it may be the leader, and the only one that accepts the request
+	if n.membership == leaving || o.mayHaveJoined(a, n) { // it may be the leader, and the only one that accepts the request
 		ids = append(ids, n.id)
 	}
 	return ids
+}
+
+// mayHaveJoined reports whether a join may have taken effect without a reply. The members get the whole grace period to confirm it,
+// since a node that has not joined may accept any request as a cluster of its own.
+func (o *operator) mayHaveJoined(a Action, n *nodeState) bool {
+	return a.Effect == joinEffect && n.inDoubt && n.runs && o.run.World.Now() >= o.run.QuietFrom().Add(longestBackoff(o.run.Plan))
 }
 
 const defaultActionTimeout = 5 * time.Second

@@ -97,6 +97,14 @@ func TestAChangeThatNeverCompletesIsAViolation(t *testing.T) {
 	assert.Contains(t, reportOf(t, s, &r), "Operate{join n4}")
 }
 
+func TestAJoinInDoubtIsConfirmedByItsSubject(t *testing.T) {
+	for status, want := range map[string]checkers.Verdict{"500": checkers.Valid, "404": checkers.Invalid} {
+		s := openFleet(t, strings.NewReplacer("n3: {}", "n3: {args: -status "+status+"}", ", start: after", "").Replace(operated))
+		r, _ := runLogged(t, s, planOf(s, act("join", 4))) // only n4 accepts requests, as if it had been elected
+		assert.Equal(t, want, r.Verdict, status)
+	}
+}
+
 func TestASweepTellsOfActionsThatNeverSucceed(t *testing.T) {
 	s := openFleet(t, operated)
 	r, _ := runLogged(t, s, planOf(s, act("snapshot", 1)))
