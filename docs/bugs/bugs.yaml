@@ -119,6 +119,19 @@
   first_find: {seed: 1, cpu_s: 2.4}
   native: {dir: engines/native, test: TestRaftWALSealed}
 
+- name: raft-self-demotion
+  project: hashicorp/raft
+  title: no leader is elected after the leader demotes itself
+  version: v1.8.0
+  related: https://github.com/hashicorp/raft/issues/524
+  spec: raftkv/full
+  with: raft:v1.8.0,hashicorp/go-metrics:v0.5.4
+  spec_first: yes
+  evidence: spec in 6a9024d8, cause in the commit that added this entry
+  failure: 'clients are served.*n1: 503[^;]*; n2: 503[^;]*; n3: 503'
+  first_find: {seed: 1294}
+  native: {dir: raftkv/native, test: TestLeaderDemotesItself}
+
 - name: nats-no-leader
   project: NATS
   title: no leader with two servers of three
@@ -239,6 +252,19 @@
   failure: 'clients are served.*503 node is not the leader'
   first_find: {seed: 114, sweep: plain}
 
+- name: raft-snapshot-ignored
+  project: hashicorp/raft
+  title: a follower rejects the entries after its snapshot
+  version: v1.8.0
+  known: https://github.com/hashicorp/raft/issues/205
+  spec: raftkv/full
+  with: raft:v1.8.0,hashicorp/go-metrics:v0.5.4
+  spec_first: yes
+  evidence: spec in 6a9024d8, cause in the commit that added this entry
+  failure: 'clients are served.*i/o timeout'
+  first_find: {seed: 1349}
+  native: {dir: raftkv/native, test: TestFollowerIgnoresItsSnapshot}
+
 - name: memberlist-lost-broadcast
   project: memberlist
   title: a broadcast is lost
@@ -316,6 +342,80 @@
   fixed_in: v3.7.0
   page: etcd-raft.md#a-retried-readindex-confirms-unrelated-reads
   spec: etcdraft/server
+
+- name: etcd-defragment-reapplies
+  project: etcd
+  title: entries are applied twice after a defragmentation
+  version: v3.5.5
+  known: https://github.com/etcd-io/etcd/pull/14685
+  fixed_in: v3.5.6
+  page: etcd.md#entries-are-applied-twice-after-a-defragmentation
+  spec: etcd/full
+  with: server/v3:v3.5.5
+  spec_first: no
+  evidence: the spec was written after reading about the bug
+  failure: 'inconsistent offsets|duplicate'
+  first_find: {seed: 10}
+
+- name: etcd-watch-goes-back
+  project: etcd
+  title: a watch goes back in time
+  version: v3.5.7
+  known: https://github.com/etcd-io/etcd/issues/15271
+  fixed_in: v3.5.8
+  page: etcd.md#a-watch-goes-back-in-time
+  spec: etcd/full
+  with: server/v3:v3.5.7
+  spec_first: no
+  evidence: the spec was written after reading about the bug
+  failure: 'polls .* starting at offset \d+$'
+  signature: 'nonmonotonic poll'
+  first_find: {seed: 25}
+
+- name: etcd-early-progress
+  project: etcd
+  title: a progress notification overtakes events
+  version: v3.5.7
+  known: https://github.com/etcd-io/etcd/pull/15695
+  fixed_in: v3.5.8
+  page: etcd.md#a-progress-notification-overtakes-events
+  spec: etcd/full
+  with: server/v3:v3.5.7
+  spec_first: no
+  evidence: the spec was written after reading about the bug
+  failure: 'logs are linearizable.*and so skips'
+  signature: 'poll skip'
+  first_find: {seed: 17}
+
+- name: etcd-watch-starved
+  project: etcd
+  title: a busy stream skips compacted events
+  version: v3.5.12
+  known: https://github.com/etcd-io/etcd/issues/17529
+  fixed_in: v3.5.13
+  page: etcd.md#a-busy-stream-skips-compacted-events
+  spec: etcd/full
+  with: server/v3:v3.5.12
+  spec_first: no
+  evidence: the spec was written after reading about the bug
+  failure: 'logs are linearizable.*and so skips'
+  signature: 'poll skip'
+  first_find: {seed: 3}
+
+- name: etcd-delete-compacted
+  project: etcd
+  title: a compaction drops a delete event
+  version: v3.5.15
+  known: https://github.com/etcd-io/etcd/issues/18089
+  fixed_in: v3.5.16
+  page: etcd.md#a-compaction-drops-a-delete-event
+  spec: etcd/full
+  with: server/v3:v3.5.15
+  spec_first: no
+  evidence: the spec was written after reading about the bug
+  failure: 'logs are linearizable.*and so skips'
+  signature: 'poll skip'
+  first_find: {seed: 5}
 
 - name: etcd-wal-purged
   project: etcd WAL
