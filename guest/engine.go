@@ -34,16 +34,15 @@ type optimization string
 const optimizeVariable = "SEEDBED_OPTIMIZE"
 
 const (
-	optimizeFull     optimization = "full"     // the JIT where it can run, and otherwise as optimizePortable
+	optimizeAuto     optimization = ""         // optimizeFull where the JIT can run, and otherwise optimizePortable
+	optimizeFull     optimization = "full"     // the JIT, with intrinsics
 	optimizePortable optimization = "portable" // wazero, with fewer bounds checks and with intrinsics
 	optimizeOff      optimization = "off"      // wazero, with neither
 )
 
 func readOptimization() (optimization, error) {
 	switch level := optimization(os.Getenv(optimizeVariable)); level {
-	case "":
-		return optimizeFull, nil
-	case optimizeFull, optimizePortable, optimizeOff:
+	case optimizeAuto, optimizeFull, optimizePortable, optimizeOff:
 		return level, nil
 	default:
 		return "", fmt.Errorf("%s is %q; set it to %s, %s or %s", optimizeVariable, level, optimizeFull, optimizePortable, optimizeOff)
@@ -52,9 +51,13 @@ func readOptimization() (optimization, error) {
 
 // newEngine returns the fastest engine that level and the system allow. cache may be empty.
 func newEngine(i *image, level optimization, cache string) (engine, error) {
-	if level == optimizeFull {
-		if e, err := newJITEngine(i); err == nil {
+	if level == optimizeAuto || level == optimizeFull {
+		e, err := newJITEngine(i)
+		if err == nil {
 			return e, nil
+		}
+		if level == optimizeFull {
+			return nil, fmt.Errorf("%s is %s, but %w; unset it to fall back to wazero", optimizeVariable, level, err)
 		}
 	}
 	code := i.rewriteForWazero(level)

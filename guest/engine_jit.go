@@ -22,7 +22,7 @@ func newJITEngine(i *image) (_ *jitEngine, err error) {
 		calls := hostModules[module]
 		found := slices.IndexFunc(calls, func(d definition) bool { return d.name == name })
 		if found < 0 {
-			return nil, fmt.Errorf("it imports %s, which does not exist", imported)
+			return nil, fmt.Errorf("the program imports %s, which does not exist", imported)
 		}
 		e.imports = append(e.imports, &calls[found])
 	}

@@ -1,7 +1,9 @@
 package guest
 
 import (
+	"errors"
 	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"testing"
@@ -14,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/internal/intrinsic"
+	"github.com/seedbed-sim/seedbed/guest/internal/jit"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -47,14 +50,27 @@ func TestOptimizationsKeepRuns(t *testing.T) {
 	}
 	built, err := build.Build(t.Context(), build.Options{Dir: "testdata/compute", Stderr: os.Stderr})
 	require.NoError(t, err)
+	requireJIT := os.Getenv("CI") == "true" && runtime.GOOS == "linux" && runtime.GOARCH == "amd64"
 	var programs []*Program
 	for _, level := range []optimization{optimizeOff, optimizePortable, optimizeFull} {
 		t.Setenv(optimizeVariable, string(level))
 		p, err := Open(built.File, "")
+		if errors.Is(err, jit.ErrUnavailable) && !requireJIT {
+			t.Logf("comparing only wazero's settings: %v", err)
+			continue
+		}
 		require.NoError(t, err)
 		defer p.Close()
+		_, usesJIT := p.engine.(*jitEngine)
+		require.Equal(t, level == optimizeFull, usesJIT, "whether %s uses the JIT", level)
 		programs = append(programs, p)
 	}
+	t.Setenv(optimizeVariable, "")
+	byDefault, err := Open(built.File, "")
+	require.NoError(t, err)
+	defer byDefault.Close()
+	assert.IsType(t, programs[len(programs)-1].engine, byDefault.engine, "the default is the fastest engine")
+
 	compare := func(args ...string) outcome {
 		reference := runOnce(programs[0], args...)
 		for _, p := range programs[1:] {

@@ -1,6 +1,8 @@
 package jit
 
 import (
+	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -33,11 +35,14 @@ type Code struct {
 	assembler x86.Assembler
 }
 
+// ErrUnavailable is wrapped by the error of NewCode.
+var ErrUnavailable = errors.New("the JIT cannot run here")
+
 // NewCode fails if this system or CPU cannot run generated code.
 func NewCode(source Source, functions int) (*Code, error) {
 	memory, err := mapExecutable(codeSize)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	c := &Code{source: source, memory: memory, table: make([]atomic.Uint64, functions), entries: make([]int, functions)}
 	EmitExit(&c.assembler, exitReturn, 0)

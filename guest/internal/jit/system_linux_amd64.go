@@ -2,6 +2,7 @@ package jit
 
 import (
 	"errors"
+	"fmt"
 
 	"golang.org/x/sys/cpu"
 	"golang.org/x/sys/unix"
@@ -12,9 +13,13 @@ const private = unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
 // mapExecutable returns memory that stays writable, because one thread adds functions while others run.
 func mapExecutable(size int) ([]byte, error) {
 	if !cpu.X86.HasBMI1 || !cpu.X86.HasBMI2 || !cpu.X86.HasPOPCNT || !cpu.X86.HasSSE41 { // CPUs with BMI2 have LZCNT
-		return nil, errors.ErrUnsupported
+		return nil, errors.New("it needs a CPU with BMI1, BMI2, POPCNT and SSE4.1")
 	}
-	return unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE|unix.PROT_EXEC, private)
+	memory, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE|unix.PROT_EXEC, private)
+	if err != nil {
+		return nil, fmt.Errorf("mapping writable and executable memory: %w", err)
+	}
+	return memory, nil
 }
 
 func mapData(size int) ([]byte, error) {

@@ -4,7 +4,7 @@ package jit
 
 import "errors"
 
-func mapExecutable(int) ([]byte, error) { return nil, errors.ErrUnsupported }
+func mapExecutable(int) ([]byte, error) { return nil, errors.New("it needs Linux on amd64") }
 func mapData(int) ([]byte, error)       { return nil, errors.ErrUnsupported }
 func unmap([]byte)                      {}
 func enter(*state)                      {}

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"math"
 	"math/rand/v2"
+	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -65,9 +67,11 @@ func runTranslated(t *testing.T, file, memory []byte) error {
 		m.AddSection(r.Byte(), Read(r.Bytes(r.Number())))
 	}
 	code, err := jit.NewCode(&m, len(m.Bodies))
-	if err != nil {
-		t.Skipf("the JIT cannot run here: %v", err)
+	required := os.Getenv("CI") == "true" && runtime.GOOS == "linux" && runtime.GOARCH == "amd64"
+	if err != nil && !required {
+		t.Skip(err)
 	}
+	require.NoError(t, err)
 	defer code.Close()
 	machine, err := code.NewMachine()
 	require.NoError(t, err)
