@@ -115,6 +115,8 @@ type Response struct {
 	Status  int    // HTTP's; 0 if the connection broke
 	Code    string // S3's error code, such as "PreconditionFailed"; empty on success
 	Message string
+	// Unsupported names the missing feature if Code is "NotImplemented". Message repeats it, so hashes leave it out.
+	Unsupported string `sim:"aside"`
 
 	Object        // that was read or written; ListParts sets only its Parts
 	Body   string // of GetObject

@@ -120,7 +120,9 @@ func (s *Store) dispatch(now clock.Time, r *Request) *Response {
 }
 
 func notImplemented(feature string) *Response {
-	return fail(501, "NotImplemented", "%s is not implemented.", feature)
+	r := fail(501, "NotImplemented", "%s is not implemented.", feature)
+	r.Unsupported = feature
+	return r
 }
 
 func noSuchBucket(name string) *Response {

@@ -37,7 +37,9 @@ func fail(status int, code, format string, args ...any) *objectstore.Response {
 }
 
 func notImplemented(feature string) *objectstore.Response {
-	return fail(501, "NotImplemented", "%s is not implemented.", feature)
+	r := fail(501, "NotImplemented", "%s is not implemented.", feature)
+	r.Unsupported = feature
+	return r
 }
 
 // decodeRequest translates a complete request. With a failure, the request is good only for display.

@@ -110,7 +110,7 @@ func (n *node) resetLater(c connection) {
 func (n *node) countRefusal(r *objectstore.Response) {
 	switch r.Code {
 	case "NotImplemented":
-		n.unsupported(strings.TrimSuffix(r.Message, " is not implemented."))
+		n.unsupported(r.Unsupported)
 	case "EntityTooLarge":
 		n.unsupported(fmt.Sprintf("an object beyond max_object_bytes (%d)", n.config.MaxObjectBytes))
 	}

@@ -279,10 +279,14 @@ func TestBuckets(t *testing.T) {
 func TestRefusalsAreNamed(t *testing.T) {
 	r := newRig(t, config{MaxObjectBytes: 4, MinPartBytes: 1})
 	r.put("a", "1234")
+	r.expect("501 NotImplemented", "DELETE /bkt/a", "", "If-None-Match: *") // refused by the store, not the decoder
 	r.expect("501 NotImplemented", "PUT /bkt/a?tagging", "")
 	r.expect("501 NotImplemented", "PUT /bkt/a", "", "x-amz-write-offset-bytes: 4")
 	require.Contains(t, r.expect("400 EntityTooLarge", "PUT /bkt/a", "12345").find("Message"), "limit is 4")
-	require.Equal(t, []string{"PUT /bucket/key?tagging", "PutObject with x-amz-write-offset-bytes", "an object beyond max_object_bytes (4)"}, r.unsupported)
+	require.Equal(t, []string{
+		"If-None-Match on a delete", "PUT /bucket/key?tagging", "PutObject with x-amz-write-offset-bytes",
+		"an object beyond max_object_bytes (4)",
+	}, r.unsupported)
 	r.expect("400 EntityTooLarge", "PUT /bkt/a", strings.Repeat("x", 3<<20))
 	r.expect("400 EntityTooLarge", "PUT /bkt/a", strings.Repeat("x", 3<<20), "Expect: 100-continue")
 	path, parts := r.upload([]string{"123", "45"})
