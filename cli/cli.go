@@ -123,11 +123,11 @@ func (a *app) root(extra []Command) *cobra.Command {
 		Use:   a.name + " COMMAND",
 		Short: "Test distributed systems by deterministic simulation.",
 		Long: a.fill(`{me} tests distributed systems by deterministic simulation. One seed determines everything in a run: delays, packet
-loss, crashes, clock errors and the workload. Every failure can therefore be reproduced, shrunk and explained.
+loss, crashes, clock errors and the workload. Every failure can therefore be reproduced, shrunk and explained.{specs}
 
-Exit codes: 0 as expected; 1 a property was violated, a verdict is unknown, or a "sometimes" property never held in a
-sweep of at least 200 seeds; 2 a usage or I/O error; 3 a run was not deterministic; 130 a sweep was interrupted before
-it found a failure.`),
+Exit codes: 0 as expected; 1 a property was violated, a verdict is unknown, a sweep checked nothing, or a "sometimes"
+property never held in a sweep of at least 200 seeds; 2 a usage or I/O error; 3 a run was not deterministic; 4 verify,
+crashes or explore was inconclusive; 130 a sweep was interrupted before it found a failure.`),
 		Example: a.examples(
 			"sweep --for 45s", "run every scenario with many seeds",
 			"run {scenario} --seed 7", "run one seed",
@@ -250,7 +250,12 @@ func (a *app) fill(text string) string {
 	if all := a.registry.All(); len(all) > 0 {
 		scenario = all[len(all)-1].Name
 	}
-	return strings.NewReplacer("{me}", a.name, "{scenario}", scenario).Replace(text)
+	specs := ""
+	if a.runsPrograms {
+		specs = "\n\nA SCENARIO is a name that \"list\" prints, or the path of a cluster spec (seedbed.yaml) for real programs." +
+			"\nSPEC@with=MODULE:VERSION builds them with another release of a dependency."
+	}
+	return strings.NewReplacer("{me}", a.name, "{scenario}", scenario, "{specs}", specs).Replace(text)
 }
 
 // scenario is the one that a command line names.

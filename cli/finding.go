@@ -200,14 +200,17 @@ func (d *folder) found(a *app, r *harness.Result) { d.keep(a, r, r.Signature()) 
 
 func (d *folder) keep(a *app, r *harness.Result, signature string) {
 	k := key{r.Scenario, signature}
-	old := d.kept[k]
-	if old != nil && old.run.Seed <= r.Seed {
-		return
+	if old := d.kept[k]; old == nil || r.Seed < old.run.Seed {
+		d.replaceRun(a, r, k)
 	}
+}
+
+func (d *folder) replaceRun(a *app, r *harness.Result, k key) {
+	old := d.kept[k]
 	now := &kept{r, filepath.Join(d.path, findingName(k, r.Seed))}
 	d.kept[k] = now
 	d.write(now.base+".json", a.newFinding(r, now.base))
-	if old != nil && d.err == nil {
+	if old != nil && old.base != now.base && d.err == nil {
 		d.err = os.Remove(old.base + ".json")
 	}
 }

@@ -281,11 +281,13 @@ func (s *sweep) printNext() {
 	for _, p := range s.parts {
 		name := cmdline.Quote(p.Scenario.Name)
 		if found := p.unexpected(); len(found) > 0 {
-			command, does = fmt.Sprintf("explain %s --seed %d", name, found[0].Seeds[0]), "explain the first failure"
+			seed := s.selectSeed(p.Scenario, found[0].Finding)
+			command, does = fmt.Sprintf("explain %s --seed %d", name, seed), "explain the first failure"
 			break
 		}
 		if len(p.findings) > 0 {
-			command, does = fmt.Sprintf("run %s --seed %d --report run.html", name, p.findings[0].Seeds[0]), "see a demonstration fail, as an HTML report"
+			seed := s.selectSeed(p.Scenario, p.findings[0].Finding)
+			command, does = fmt.Sprintf("run %s --seed %d --report run.html", name, seed), "see a demonstration fail, as an HTML report"
 		} else if command == "" && len(p.seeds) > 0 {
 			command, does = fmt.Sprintf("run %s --seed %d --report run.html", name, p.seeds[0].First), "see a run as an HTML report"
 		}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
@@ -34,13 +33,13 @@ func (a *app) sweepCommand() *cobra.Command {
 		Long: a.fill(fmt.Sprintf(`Run the named scenarios, or all of them, with many seeds on all cores, and summarize the results. A name selects a
 scenario or a family: "raft" selects raft/kv, raft/log and so on. Suffixes change the size or the fault mix:
 "raft/kv@operations=10x@clients=8" runs ten times the operations with eight clients. The other suffixes are nodes,
-duration, fixed and all.
+duration, fixed, all, aimed and blind.{specs}
 
 By default each scenario runs seeds 1 to %[1]d; --seeds selects others. --for runs consecutive seeds for a given time, which
 the scenarios share equally. --seed-from derives the first seed from a commit hash, so that each commit gets its own
 seeds, and the same ones on every machine. --first stops each scenario at its first failing seed, or at the first whose
-signature matches a regular expression. All earlier seeds are run and later ones are ignored, so the result does not
-depend on the number of workers.
+signature or message matches a regular expression, and reports that seed. All earlier seeds are run and later ones are
+ignored, so the result does not depend on the number of workers.
 
 To split a sweep across machines, give each a --part, such as 3/16, and a --tally file, and combine the files with merge.
 Parts never share a seed, even with --for.
@@ -70,7 +69,7 @@ prints the tables for every scenario. Ctrl-C stops a sweep and summarizes the re
 	ranges := newOption(c, "seeds", "A-B,C", "run these seeds (1 or more)", seedSet)
 	spent := newOption(c, "for", "TIME", "sweep for this long, such as 10m", span)
 	from := newOption(c, "seed-from", "COMMIT", "derive the first seed from this commit hash", commitID)
-	until := newOption(c, "first", "REGEXP", "stop each scenario at its first failure, or the first whose signature matches", expression)
+	until := newOption(c, "first", "REGEXP", "stop each scenario at its first failure, or the first whose signature or message matches", expression)
 	c.Flags().Lookup(until.name).NoOptDefVal = "." // any
 	sized := newNodes(c)
 	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
@@ -149,10 +148,11 @@ func firstSeed(text string) uint64 {
 type sweep struct {
 	*app
 	list    []*harness.Scenario
-	seeds   seeds.Ranges   // nil: as many as there is time for
-	spent   time.Duration  // for all scenarios, if seeds is nil
-	first   uint64         // seed, if seeds is nil
-	until   *regexp.Regexp // ends a scenario with the first run whose signature it matches; nil ends none
+	seeds   seeds.Ranges    // nil: as many as there is time for
+	spent   time.Duration   // for all scenarios, if seeds is nil
+	first   uint64          // seed, if seeds is nil
+	until   *regexp.Regexp  // ends a scenario with the first run whose failure it matches; nil ends none
+	match   *harness.Result // the latest such run
 	workers int
 	dir     string
 	verbose bool // prints tables by scenario, however many there are
@@ -240,10 +240,7 @@ func (s *sweep) sweepOne(ctx context.Context, scenario *harness.Scenario, share 
 		},
 	}
 	if s.until != nil {
-		options.Until = func(r *harness.Result) bool {
-			// An expression that is anchored to the end of a property matches whatever its symptom.
-			return r.Verdict != checkers.Valid && (s.until.MatchString(r.Signature()) || s.until.MatchString(r.Property))
-		}
+		options.Until = s.stopAtMatch
 	}
 	tally := scenario.Sweep(ctx, options)
 	if tally.Err != nil {
@@ -300,7 +297,7 @@ func (s *sweep) source(share time.Duration) (first uint64, next func() (uint64, 
 func (s *sweep) confirm(scenario *harness.Scenario, f harness.Finding) (*found, error) {
 	again := &found{Finding: f}
 	if f.Expected {
-		r := scenario.RunSeed(f.Seeds[0], harness.Options{})
+		r := scenario.RunSeed(s.selectSeed(scenario, f), harness.Options{})
 		again.file = s.newFinding(&r, "")
 		again.complete()
 		return again, nil

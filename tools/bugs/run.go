@@ -52,18 +52,15 @@ func (r *runner) measureFirstFind(b bug) (string, error) {
 	o := r.runSeedbed("sweep", b.scenario(), "--first="+signature.String(), "--seeds", r.seeds, "--workers=1", "--json",
 		"--findings", filepath.Join("findings", b.Name))
 	var sweep struct {
-		Findings []struct {
-			Signature, File string
-			Seeds           []string
-		}
+		Findings []struct{ Signature, Property, Detail, Seed, File string }
 	}
 	if err := json.Unmarshal(o.stdout, &sweep); err != nil {
 		return "", fmt.Errorf("the sweep's output: %w\n%s", err, o.stderr)
 	}
 	for _, f := range sweep.Findings {
-		if signature.MatchString(f.Signature) && len(f.Seeds) > 0 {
+		if signature.MatchString(f.Signature) || signature.MatchString(f.Property+": "+f.Detail) {
 			return fmt.Sprintf("first_find: {seed: %s, cpu_s: %.1f}\n      confirm the cause: seedbed explain --plan %s",
-				f.Seeds[0], o.cpu.Seconds(), f.File), nil
+				f.Seed, o.cpu.Seconds(), f.File), nil
 		}
 	}
 	return "", fmt.Errorf("not found in seeds %s and %.1f CPU s", r.seeds, o.cpu.Seconds())
