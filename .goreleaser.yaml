@@ -22,7 +22,7 @@ builds:
 
 archives:
   - formats: [tar.gz]
-    files: [README.md, CHANGELOG.md, LICENSE]
+    files: [README.md, CHANGELOG.md, CONTRIBUTING.md, LICENSE, docs]
 
 changelog:
   disable: true # CHANGELOG.md is written by hand

@@ -106,7 +106,7 @@ func clientsForm() form {
 		optional("program", "A main package that calls sdk.Serve. It performs the operations in place of HTTP requests.", textForm("./client")),
 		optional("args", "Its arguments.", wordsForm()),
 		optional("env", "Its environment variables.", envForm()),
-		optional("faults", "The kinds of faults that strike its machine, or all. Default: none.", orList(textForm("all"))),
+		optional("faults", "The kinds of faults that affect its machine, or all. Default: none.", orList(textForm("all"))),
 		optional("group", "The group whose nodes clients ask, if there are several.", textForm("gateway")),
 		optional("port", "The HTTP port of the servers.", integerForm("8080", "a port", 0, 65535)),
 		optional("model", "The data type that the cluster implements; with a program, several may run side by side. Default: keys.",
@@ -285,7 +285,7 @@ func servicesForm() form {
 		f := deriveForm(reflect.TypeOf(k.NewConfig()), "")
 		f.Fields = append(f.Fields,
 			optional("kind", "The kind of service, if that is not its name.", choiceForm([]string{k.Name})),
-			optional("faults", "The kinds of faults that strike the service, or none.", groupFaultsForm()))
+			optional("faults", "The kinds of faults that affect the service, or none.", groupFaultsForm()))
 		services.Fields = append(services.Fields, optional(k.Name, k.Doc, f))
 	}
 	return services

@@ -166,7 +166,7 @@ func groupsForm() form {
 		optional("memory", "Memory limit of each program, at most 1GB.", sizeForm()),
 		optional("independent_nodes", "The group's nodes are not expected to communicate with each other.", flagForm()),
 		optional("output", "Rules for the lines that this group prints.", listForm(lineForm())),
-		optional("faults", "The kinds of faults that strike this group, or none.", groupFaultsForm()),
+		optional("faults", "The kinds of faults that affect this group, or none.", groupFaultsForm()),
 		optional("after", "Groups that must be ready before this one starts.", orList(textForm("store"))),
 	}, lifecycleFields())}
 	return mapForm("{store: {program: ./cmd/store, nodes: 3}, app: {program: ./cmd/app}}", group)

@@ -23,7 +23,7 @@ import (
 )
 
 const tryHelp = `Compile a main package, run it on one node without faults for 30 virtual seconds, and stop it with SIGTERM. The report
-lists the features that cannot run on a node, the packages that are built otherwise than in production, and the system
+lists the features that cannot run on a node, the packages that are built differently from production, and the system
 calls that failed as unsupported. Arguments after -- go to the program.
 
 Exit codes: 0 the program runs; 1 it exited with an error; 2 it cannot be compiled for nodes.`

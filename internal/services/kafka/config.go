@@ -45,7 +45,7 @@ type topicConfig struct {
 	Replicas        int           `yaml:"replicas" range:"1..9" example:"3" doc:"Default: 3, or all brokers if there are fewer."`
 	MinISR          int           `yaml:"min_insync_replicas" range:"1..9" example:"2" doc:"Default: a majority of the replicas."`
 	UncleanElection bool          `yaml:"unclean_leader_election" doc:"A replica that is not in sync may become the leader."`
-	Retention       time.Duration `yaml:"retention" doc:"How long records are kept. Default: for ever."`
+	Retention       time.Duration `yaml:"retention" doc:"How long records are kept. Default: forever."`
 	Compact         bool          `yaml:"compact" doc:"Only the latest record of each key is kept."`
 	Feed            *feedConfig   `yaml:"feed" example:"5" doc:"A built-in producer, or its records per second."`
 }
