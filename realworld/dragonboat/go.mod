@@ -2,7 +2,10 @@ module github.com/seedbed-sim/seedbed/realworld/dragonboat
 
 go 1.26.0
 
-require github.com/lni/dragonboat/v4 v4.0.0-20221229082114-168790480b9e
+require (
+	github.com/lni/dragonboat/v4 v4.0.0-20221229082114-168790480b9e
+	github.com/lni/vfs v0.2.1-0.20220616104132-8852fd867376
+)
 
 require (
 	github.com/DataDog/zstd v1.4.5 // indirect
@@ -30,7 +33,6 @@ require (
 	github.com/kr/pretty v0.3.0 // indirect
 	github.com/kr/text v0.2.0 // indirect
 	github.com/lni/goutils v1.3.1-0.20220604063047-388d67b4dbc4 // indirect
-	github.com/lni/vfs v0.2.1-0.20220616104132-8852fd867376 // indirect
 	github.com/miekg/dns v1.1.26 // indirect
 	github.com/pierrec/lz4/v4 v4.1.14 // indirect
 	github.com/pkg/errors v0.9.1 // indirect
