@@ -74,7 +74,7 @@ func newOptions(root string) *pebbleOptions {
 		L0CompactionThreshold: 2,
 		DisableWAL:            *walMode == "none",
 		Logger:                logger{},
-		EventListener:         &eventListener{BackgroundError: func(err error) { exitOnError("run a background job", err) }},
+		EventListener:         &eventListener{BackgroundError: checkBackgroundJob},
 	}
 	o.Experimental.L0CompactionConcurrency = 1
 	if *walMode == "separate" {

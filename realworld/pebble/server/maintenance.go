@@ -35,3 +35,10 @@ func (d *database) checkSnapshotIsStable() (err error) {
 	}
 	return err
 }
+
+// checkBackgroundJob allows one error: an ingest may cancel a compaction that it overlaps.
+func checkBackgroundJob(err error) {
+	if !errors.Is(err, errCancelled) {
+		exitOnError("run a background job", err)
+	}
+}

@@ -27,8 +27,9 @@ const (
 )
 
 var (
-	openPebble  = pebble.Open
-	errNotFound = pebble.ErrNotFound
+	openPebble   = pebble.Open
+	errNotFound  = pebble.ErrNotFound
+	errCancelled = pebble.ErrCancelledCompaction
 )
 
 func setVersionOptions(o *pebble.Options, _ string) {

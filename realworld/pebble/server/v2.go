@@ -32,8 +32,9 @@ const (
 )
 
 var (
-	openPebble  = pebble.Open
-	errNotFound = pebble.ErrNotFound
+	openPebble   = pebble.Open
+	errNotFound  = pebble.ErrNotFound
+	errCancelled = pebble.ErrCancelledCompaction
 )
 
 func setVersionOptions(o *pebble.Options, root string) {

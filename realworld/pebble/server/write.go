@@ -11,7 +11,7 @@ import (
 
 func (d *database) Write(changes []store.Change) error {
 	if drawPercent(*maintenancePercent) {
-		d.maintenance.Go(func() { exitOnError("maintain the store", d.runMaintenance(changes[0].Key)) })
+		d.maintenance.Go(func() { checkBackgroundJob(d.runMaintenance(changes[0].Key)) })
 	}
 	if drawPercent(*ingestPercent) {
 		return d.ingestChanges(changes)
