@@ -4,7 +4,7 @@ nodes: 1
 args: -mem-queue-size {memory} -msg-timeout 2s
 settings:
   memory: [10000, 0]
-clients: {program: ./client, model: queue, consistency: at-least-once, keys: 1, count: 12, rate: 60}
+clients: {program: ./client, model: queue, consistency: at-least-once, keys: 2, count: 12, rate: 60}
 faults:
   time: 5s
   with: [stop, stop, stop]
