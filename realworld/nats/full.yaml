@@ -1,0 +1,47 @@
+# The guarantees of JetStream and its Raft, while servers join and leave, streams are scaled and leaders step down.
+# For another release: full.yaml@with=nats-server/v2:v2.12.1. From v2.15.4 on, NATS needs Go 1.27.
+program: ./full/server
+tags: enable_antithesis_sdk # NATS's own assertions
+nodes: 3
+spares: 2
+args: --config /etc/nats.conf --name {name} --rule {rule}
+files: {/etc/nats.conf: full/server.conf}
+settings:
+  # A release that breaks one of these rules does so in most runs, which would hide its other bugs. So a run audits at most one.
+  rule: [none, votes, commits, quorums]
+ready: {log: Server is ready}
+output:
+  - {match: Self is new JetStream cluster metadata leader, role: controller, never: nobody leads without a majority, excuse: majority}
+  - {match: new stream leader for, role: leader}
+  - {match: Snapshot corrupt, never: snapshots outlast crashes}
+  # A term, a voter and a group: a candidate has its own vote when it asks for others, and prints those that it gets.
+  - match: '^(?:Sending out voteRequest .term:(\d+) .*candidate:(\w+)|Received a voteResponse ..term:(\d+) peer:(\w+) granted:true).* (\S+)$'
+    one_node: a server votes once in a term
+  - {match: '^audit: leads term (.*)', one_node: one leader per term}
+  - {match: '^audit: commits its own entry (.*)', one_node: one entry is committed at each index}
+  - {match: '^audit: forgets its vote', never: a vote lasts for its term}
+  - {match: '^audit: commits up to inherited', never: a leader commits only by entries of its own term}
+  - {match: '^audit: has a quorum of', never: a quorum is a majority}
+operators:
+  join: {client: true, effect: join}
+  remove: {client: true, effect: remove}
+  scale_down: {client: true, to: any}
+  scale_up: {client: true, to: any}
+  step_down_meta: {client: true}
+  step_down_stream: {client: true}
+  step_down_consumer: {client: true}
+clients:
+  program: ./full/client
+  model: [log, queue]
+  operations: [append, read, poll, enqueue, dequeue]
+  consistency: [exactly-once, at-least-once] # replicas serve stale reads, and consumers redeliver
+  count: 5
+  keys: 2
+  rate: 3
+  timeout: 2s
+faults:
+  calm: 10s
+  time: 50s
+  long_outages: 25s # an election begins after 4 to 9 s, and a leader without a quorum steps down after 10 to 20 s
+  all_end: true # a stream with fewer than three replicas needs all of them
+recovery: 4m # a deposed leader drops its uncommitted entries one by one, in four seconds each
