@@ -165,6 +165,7 @@ func faultsForm() form {
 		optional("without", "Kinds of faults to leave out.", listForm(kind)),
 		optional("time", "Length of the fault phase. Default: 20s.", durationForm("30s")),
 		optional("calm", "Time without faults in which the cluster forms.", durationForm("10s")),
+		optional("long_outages", "Adds partitions, crashes and pauses that last up to this long.", durationForm("20s")),
 		optional("blind", "No faults are aimed at syncs, renames, connections or log lines.", flagForm()),
 		optional("density", "The number of randomly timed faults, as a percentage. Default: 100.", integerForm("30", "a percentage", 1, 100)),
 		optional("all_end", "Every fault ends. Otherwise a minority of the nodes may stay broken.", flagForm()),

@@ -204,6 +204,7 @@ func (w *World) commonFaultSpace() nemesis.Space {
 	for _, kind := range w.Faults.With {
 		s.Faults = append(s.Faults, nemesis.Often(kind, 2))
 	}
+	s.Faults = append(s.Faults, longOutages(min(w.Faults.LongOutages, lasts))...)
 	s.Faults = slices.DeleteFunc(s.Faults, func(k nemesis.FaultKind) bool { return slices.Contains(w.Faults.Without, k.Kind) })
 	for _, l := range w.Output {
 		if l.Role != "" {
@@ -232,6 +233,19 @@ func (w *World) commonFaultSpace() nemesis.Space {
 	}
 	w.Clients.addOperations(&s)
 	return s
+}
+
+// longOutages returns the faults of Faults.LongOutages. A plan has few, since overlapping ones would only keep the cluster down.
+func longOutages(longest time.Duration) []nemesis.FaultKind {
+	if longest < leastFaultTime {
+		return nil
+	}
+	once, window := nemesis.Range[int]{Min: 1, Max: 1}, nemesis.Range[time.Duration]{Min: longest / 2, Max: longest}
+	return []nemesis.FaultKind{
+		{Kind: "partition", Count: once, Window: window, Stretch: 1, Share: sim.Million * 3 / 4},
+		{Kind: "crash", Count: once, Window: window, Stretch: 1, Share: sim.Million / 8},
+		{Kind: "pause", Count: once, Window: window, Stretch: 1, Share: sim.Million / 8},
+	}
 }
 
 // thinFaults reduces the mean number of faults of each repeatable kind to a percentage.

@@ -195,6 +195,8 @@ type Faults struct {
 	Without []string      `yaml:"without"` // fewer
 	Time    time.Duration `yaml:"time"`    // for which there are faults; 0 means 20 s
 	Calm    time.Duration `yaml:"calm"`    // before them, in which the cluster forms
+	// LongOutages adds partitions, crashes and pauses that last from half this time to all of it, for systems with long timeouts.
+	LongOutages time.Duration `yaml:"long_outages"`
 	// AllEnd has every fault end. Otherwise a minority of the nodes may stay crashed or cut off, which a cluster with a quorum survives.
 	AllEnd bool `yaml:"all_end"`
 	// Density is the number of randomly timed faults, as a percentage of the default; 0 means 100.

@@ -26,7 +26,7 @@ type Choices struct {
 	Models []string // none means the first of Names
 	// Operations may be qualified, as in "set.add". A workload of which none is named offers all but the optional ones.
 	Operations []string
-	// Levels apply to each workload that has one of that name. Others guarantee their strongest.
+	// Levels are one for each workload, or apply to each workload that has one of that name. Others guarantee their strongest.
 	Levels []string
 }
 
@@ -96,6 +96,9 @@ func (s Selection) selectOperations(names []string) error {
 }
 
 func (s Selection) selectLevels(names []string) error {
+	if s.selectLevelsInOrder(names) {
+		return nil
+	}
 	chosen := map[*Selected]string{}
 	for _, name := range names {
 		var known []string
@@ -118,6 +121,20 @@ func (s Selection) selectLevels(names []string) error {
 		}
 	}
 	return nil
+}
+
+// selectLevelsInOrder reports whether the names are one level for each workload in turn, and selects them if so.
+func (s Selection) selectLevelsInOrder(names []string) bool {
+	find := func(w *Selected, name string) int {
+		return slices.IndexFunc(w.Levels, func(l Level) bool { return l.Name == name })
+	}
+	if !slices.EqualFunc(s, names, func(w *Selected, name string) bool { return find(w, name) >= 0 }) {
+		return false
+	}
+	for i, w := range s {
+		w.level = find(w, names[i])
+	}
+	return true
 }
 
 // Offers reports whether the system offers an operation.
