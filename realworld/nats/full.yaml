@@ -15,7 +15,8 @@ output:
   - {match: new stream leader for, role: leader}
   - {match: Snapshot corrupt, never: snapshots outlast crashes}
   # A term, a voter and a group: a candidate has its own vote when it asks for others, and prints those that it gets.
-  - match: '^(?:Sending out voteRequest .term:(\d+) .*candidate:(\w+)|Received a voteResponse ..term:(\d+) peer:(\w+) granted:true).* (\S+)$'
+  # Candidates without a log are left out, since a removed server deletes its state and begins again at term 1.
+  - match: '^(?:Sending out voteRequest .term:(\d+) lastTerm:[1-9].*candidate:(\w+)|Received a voteResponse ..term:(\d+) peer:(\w+) granted:true).* (\S+)$'
     one_node: a server votes once in a term
   - {match: '^audit: leads term (.*)', one_node: one leader per term}
   - {match: '^audit: commits its own entry (.*)', one_node: one entry is committed at each index}
@@ -25,8 +26,8 @@ output:
 operators:
   join: {client: true, effect: join}
   remove: {client: true, effect: remove}
-  scale_down: {client: true, to: any}
-  scale_up: {client: true, to: any}
+  scale_down: {client: true, to: any, max_count: 4}
+  scale_up: {client: true, to: any, max_count: 6}
   step_down_meta: {client: true}
   step_down_stream: {client: true}
   step_down_consumer: {client: true}
@@ -42,6 +43,7 @@ clients:
 faults:
   calm: 10s
   time: 50s
+  density: 40
   long_outages: 25s # an election begins after 4 to 9 s, and a leader without a quorum steps down after 10 to 20 s
   all_end: true # a stream with fewer than three replicas needs all of them
-recovery: 4m # a deposed leader drops its uncommitted entries one by one, in four seconds each
+recovery: 3m # a deposed leader drops its uncommitted entries one by one, in four seconds each

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -138,8 +139,11 @@ func removeServer(ctx context.Context, js jetstream.JetStream, system *nats.Conn
 		<-ctx.Done()
 		return fmt.Errorf("%w: a scaling request may be under way", sdk.ErrRefused)
 	}
-	meta, err := prepareRemoval(ctx, js, system, name)
+	meta, err := describeMetaGroup(ctx, system)
 	if err != nil {
+		return refuseAfterPause(ctx, err)
+	}
+	if err := cmp.Or(checkSurvivors("metadata", meta, name), prepareStreams(ctx, js, name)); err != nil {
 		return refuseAfterPause(ctx, err)
 	}
 	if meta.Leader != name && !hasPeer(meta, name) {
@@ -152,40 +156,35 @@ func removeServer(ctx context.Context, js jetstream.JetStream, system *nats.Conn
 	return errors.New("the removal is not confirmed yet")
 }
 
-// prepareRemoval gives each stream three replicas, and returns the metadata group if all groups are healthy.
-func prepareRemoval(ctx context.Context, js jetstream.JetStream, system *nats.Conn, leaver string) (*jetstream.ClusterInfo, error) {
-	meta, err := describeMetaGroup(ctx, system)
-	if err != nil {
-		return nil, err
-	}
-	followers := min(2, len(meta.Replicas))
-	if err := checkHealth("metadata", meta, len(meta.Replicas), leaver); err != nil {
-		return nil, err
-	}
+// prepareStreams gives each stream three replicas, and checks that all can do without the leaver.
+func prepareStreams(ctx context.Context, js jetstream.JetStream, leaver string) error {
 	for _, name := range streams {
 		// Even if it changes nothing, the update shows that the metadata leader can commit.
 		stream, err := js.UpdateStream(ctx, streamConfig(name, 3))
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if err := checkHealth(name, stream.CachedInfo().Cluster, followers, leaver); err != nil {
-			return nil, err
+		if err := checkSurvivors(name, stream.CachedInfo().Cluster, leaver); err != nil {
+			return err
 		}
 	}
 	consumer, err := js.Consumer(ctx, queueStream, worker)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return meta, checkHealth(worker, consumer.CachedInfo().Cluster, followers, leaver)
+	return checkSurvivors(worker, consumer.CachedInfo().Cluster, leaver)
 }
 
-func checkHealth(name string, group *jetstream.ClusterInfo, followers int, leaver string) error {
-	switch {
-	case group == nil || group.Leader == "":
+// checkSurvivors requires two members besides the leaver, and that all of those are up to date.
+func checkSurvivors(name string, group *jetstream.ClusterInfo, leaver string) error {
+	if group == nil || group.Leader == "" {
 		return fmt.Errorf("%s: %w", name, errNoLeader)
-	case len(group.Replicas) != followers:
-		return fmt.Errorf("%s has %d followers instead of %d", name, len(group.Replicas), followers)
-	case slices.ContainsFunc(group.Replicas, func(p *jetstream.PeerInfo) bool { return p.Name != leaver && (!p.Current || p.Offline) }):
+	}
+	members := append([]*jetstream.PeerInfo{{Name: group.Leader, Current: true}}, group.Replicas...)
+	switch survivors := slices.DeleteFunc(members, func(p *jetstream.PeerInfo) bool { return p.Name == leaver }); {
+	case len(survivors) < 2:
+		return fmt.Errorf("%s has too few members", name)
+	case slices.ContainsFunc(survivors, func(p *jetstream.PeerInfo) bool { return !p.Current || p.Offline }):
 		return fmt.Errorf("a follower of %s lags or is offline", name)
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 )
 
 // transitions begin the log messages after which a group's state is about to change.
-var transitions = []string{"Started", "Switching to leader", "Switching to follower", "Running catchup", "Expanding", "Decreasing"}
+var transitions = []string{"Started", "Switching to", "Running catchup", "Expanding", "Decreasing"}
 
 type monitor interface {
 	HandleRaftz(http.ResponseWriter, *http.Request)
@@ -137,8 +137,8 @@ func (g *group) check(before, now sample) {
 	if *rule == "votes" && before.Vote != "" && before.State != "CANDIDATE" && now.Vote != before.Vote {
 		log.Printf("audit: forgets its vote of term %d", now.Term)
 	}
-	if members := now.countMembers(); *rule == "quorums" && now.Quorum <= members/2 {
-		log.Printf("audit: has a quorum of %d with %d other members", now.Quorum, members)
+	if *rule == "quorums" {
+		now.checkQuorum()
 	}
 }
 
@@ -153,12 +153,18 @@ func (g *group) checkCommits(from, to uint64, c *campaign) {
 	}
 }
 
-// countMembers leaves out this server: /raftz does not tell whether it is still joining, or has been removed.
-func (s sample) countMembers() (members int) {
+// checkQuorum counts this server only while it adds another: otherwise /raftz does not tell whether it is a member.
+func (s sample) checkQuorum() {
+	members := 0
 	for _, peer := range s.Peers {
 		if peer.Known {
 			members++
 		}
 	}
-	return members
+	switch servers := len(s.Peers) + 1; {
+	case s.Quorum <= members/2:
+		log.Printf("audit: has a quorum of %d with %d other members", s.Quorum, members)
+	case s.leads() && members < len(s.Peers) && s.Quorum <= servers/2:
+		log.Printf("audit: has a quorum of %d while it leads %d servers, new ones included", s.Quorum, servers)
+	}
 }
