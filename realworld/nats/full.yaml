@@ -19,7 +19,8 @@ output:
   - match: '^(?:Sending out voteRequest .term:(\d+) lastTerm:[1-9].*candidate:(\w+)|Received a voteResponse ..term:(\d+) peer:(\w+) granted:true).* (\S+)$'
     one_node: a server votes once in a term
   - {match: '^audit: leads term (.*)', one_node: one leader per term}
-  - {match: '^audit: commits its own entry (.*)', one_node: one entry is committed at each index}
+  # Groups with memory storage, such as C-R1M-…, lose their log when all their members restart.
+  - {match: '^audit: commits its own entry (\d+) \[(_meta_|.-R\dF-\w+)', one_node: one entry is committed at each index}
   - {match: '^audit: forgets its vote', never: a vote lasts for its term}
   - {match: '^audit: commits up to inherited', never: a leader commits only by entries of its own term}
   - {match: '^audit: has a quorum of', never: a quorum is a majority}
