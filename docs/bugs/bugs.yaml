@@ -593,13 +593,13 @@
   known: https://github.com/nats-io/nats-server/commit/cd845036ab79f103aa084b5a8be390649f758e32
   fixed_in: v2.12.3
   page: servers.md#nats-new-servers-count-before-the-quorum-grows
-  clean: 100 (v2.15.4)
+  clean: 112 (v2.15.4)
   spec: nats/full
   with: nats-server/v2:v2.12.1
   spec_first: no
   evidence: the spec and its check were written after reading the fix
   failure: 'new ones included|one entry is committed at each index'
-  first_find: {seed: 11, cpu_s: 156}
+  first_find: {seed: 11, cpu_s: 156} # includes relinking the programs
 
 - name: nats-vote-forgotten
   project: NATS
@@ -608,13 +608,13 @@
   known: https://github.com/nats-io/nats-server/pull/7698
   fixed_in: v2.12.4
   page: servers.md#nats-a-leader-forgets-its-vote-when-it-steps-down
-  clean: 100 (v2.15.4)
+  clean: 112 (v2.15.4)
   spec: nats/full
   with: nats-server/v2:v2.12.1
   spec_first: no
   evidence: the spec and its check were written after reading the fix
   failure: 'a vote lasts for its term'
-  first_find: {seed: 2}
+  first_find: {seed: 2, cpu_s: 32.3}
 
 - name: nats-inherited-commit
   project: NATS
@@ -623,7 +623,7 @@
   known: https://github.com/nats-io/nats-server/pull/7955
   fixed_in: v2.12.6
   page: servers.md#nats-a-new-leader-commits-entries-of-earlier-terms
-  clean: 100 (v2.15.4)
+  clean: 112 (v2.15.4)
   spec: nats/full
   with: nats-server/v2:v2.12.1
   spec_first: no
