@@ -1,6 +1,7 @@
 package harness_test
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -144,4 +145,16 @@ func TestVariants(t *testing.T) {
 		_, err = r.Match(name)
 		require.ErrorContains(t, err, want)
 	}
+}
+
+func TestALongListOfScenariosIsNarrowed(t *testing.T) {
+	list := []*harness.Scenario{named("raft/kv"), named("raft/log")}
+	for i := range 30 {
+		list = append(list, named("gossip/x"+strconv.Itoa(i)))
+	}
+	r := harness.NewRegistry(list...)
+	_, err := r.Find("raft/vk")
+	require.EqualError(t, err, `unknown scenario "raft/vk": choose from raft/kv, raft/log`)
+	_, err = r.Find("rafd/kv")
+	require.EqualError(t, err, `unknown scenario "rafd/kv": choose from the families gossip, raft`)
 }

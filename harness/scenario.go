@@ -197,8 +197,32 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 		}
 		return s.applyVariants(names)
 	}
-	known := collect.Join(r.list, ", ", func(s *Scenario) string { return s.Name })
-	return nil, fmt.Errorf("unknown scenario %q: choose from %s", base, cmp.Or(known, "none"))
+	return nil, fmt.Errorf("unknown scenario %q: choose from %s", base, r.describeChoices(base))
+}
+
+// describeChoices lists the scenarios that an unknown name may have meant. A long list is narrowed to the name's family, or
+// else to the names of all families.
+func (r *Registry) describeChoices(name string) string {
+	const mostListed = 30
+	if len(r.list) <= mostListed {
+		return cmp.Or(collect.Join(r.list, ", ", func(s *Scenario) string { return s.Name }), "none")
+	}
+	wanted, _, _ := strings.Cut(name, "/")
+	var families, members []string
+	for _, s := range r.list {
+		family, _, _ := strings.Cut(s.Name, "/")
+		if families = append(families, family); family == wanted {
+			members = append(members, s.Name)
+		}
+	}
+	if members != nil {
+		return strings.Join(members, ", ")
+	}
+	choices := "the families " + strings.Join(slices.Compact(families), ", ")
+	if r.open != nil {
+		choices += "; or name a cluster spec, such as seedbed.yaml"
+	}
+	return choices
 }
 
 // OpenFiles has names that end in .yaml or .yml, in any case, be those of files, which open makes scenarios of. If the

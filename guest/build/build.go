@@ -235,8 +235,11 @@ func (t *toolchain) prepareBuild(ctx context.Context, options Options) (_ *prepa
 // refuseFile is for scripts, and for programs that are compiled already: the go command would take their names for packages.
 func refuseFile(o Options) error {
 	file := resolvePath(o.Dir, o.Package)
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || filepath.Ext(file) == ".go" {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
 		return nil
+	}
+	if filepath.Ext(file) == ".go" {
+		return fmt.Errorf("%s is a single file: name the directory of its package, such as . or ./cmd/server", o.Package)
 	}
 	return fmt.Errorf("%s is a file, but nodes run Go programs compiled from source: name a main package, such as ./cmd/server", o.Package)
 }

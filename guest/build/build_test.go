@@ -221,3 +221,8 @@ func changedRelease(t *testing.T, file, text, changed string) string {
 	require.NoError(t, os.WriteFile(filepath.Join(to, "src", file), bytes.ReplaceAll(source, []byte(text), []byte(changed)), 0o644))
 	return to
 }
+
+func TestASingleFileIsRefused(t *testing.T) {
+	_, err := build.Build(t.Context(), build.Options{Dir: ".", Package: "build.go"})
+	assert.ErrorContains(t, err, "name the directory of its package")
+}
