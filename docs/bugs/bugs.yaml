@@ -9,7 +9,8 @@
 # spec_first  yes or no, with its evidence
 # failure     a regular expression for the plan's "--- FAIL" line
 # signature   one for the signature of a sweep's finding, if that differs
-# first_find  as printed by: go run ./tools/bugs measure NAME. Its sweep marks other seeds: blind, plain or 9fc9850
+# first_find  as printed by: go run ./tools/bugs measure NAME. Its sweep marks other seeds: blind, plain or 9fc9850;
+#             estimated marks a CPU time that was taken from a longer sweep
 # native      a test below realworld, with the build tag bugs, that fails with "BUG:"
 #
 # realworld/etcdraft/found builds and sweeps the releases of etcd's Raft, and supplies their failure, first_find and clean.
@@ -129,7 +130,7 @@
   spec_first: yes
   evidence: spec in 6a9024d8, cause in the commit that added this entry
   failure: 'clients are served.*n1: 503[^;]*; n2: 503[^;]*; n3: 503'
-  first_find: {seed: 1294}
+  first_find: {seed: 1294, cpu_s: 763, estimated: true}
   native: {dir: raftkv/native, test: TestLeaderDemotesItself}
 
 - name: nats-no-leader
@@ -142,6 +143,89 @@
   evidence: spec in ab422651, cause in 2ed4830f
   failure: 'clients are served.*no response from stream'
   first_find: {seed: 678, sweep: 9fc9850}
+
+- name: prometheus-repair-loses-segment
+  project: Prometheus WAL
+  title: an interrupted repair loses a whole segment
+  version: v0.316.0
+  related: https://github.com/prometheus/prometheus/issues/6080
+  spec: prometheus/seedbed
+  spec_first: no
+  evidence: the spec was written after reading the package
+  failure: 'keys: linearizable.*returned absent'
+  first_find: {seed: 62, cpu_s: 23, estimated: true}
+  native: {dir: prometheus/native, test: TestRepairLosesSegment}
+
+- name: prometheus-repair-leaves-gap
+  project: Prometheus WAL
+  title: unopenable after an interrupted repair
+  version: v0.316.0
+  related: https://github.com/prometheus/prometheus/issues/6080
+  spec: prometheus/seedbed
+  spec_first: no
+  evidence: the spec was written after reading the package
+  failure: 'segments are not sequential'
+  first_find: {seed: 25, cpu_s: 9, estimated: true}
+  native: {dir: prometheus/native, test: TestRepairLeavesGap}
+
+- name: prometheus-checkpoint-failed-sync
+  project: Prometheus WAL
+  title: a checkpoint is published despite a failed fsync
+  version: v0.316.0
+  related: https://github.com/prometheus/prometheus/issues/7530
+  spec: prometheus/seedbed
+  spec_first: no
+  evidence: the spec was written after reading the package
+  failure: 'read checkpoint: corruption'
+  first_find: {seed: 15, cpu_s: 6, estimated: true}
+  native: {dir: prometheus/native, test: TestCheckpointIgnoresFailedSync}
+
+- name: prometheus-torn-record
+  project: Prometheus WAL
+  title: a torn record passes replay but fails checkpoints
+  version: v0.316.0
+  related: https://github.com/prometheus/prometheus/issues/18552
+  spec: prometheus/seedbed
+  spec_first: no
+  evidence: the spec was written after reading the package
+  failure: 'create checkpoint: read segments: corruption'
+  first_find: {seed: 390, cpu_s: 148, estimated: true}
+  native: {dir: prometheus/native, test: TestTornRecordBlocksCheckpoints}
+
+- name: nsq-exit-hangs
+  project: NSQ
+  title: nsqd hangs on SIGTERM
+  version: v1.3.0
+  related: https://github.com/nsqio/nsq/pull/1198
+  spec: nsq/seedbed
+  spec_first: yes
+  evidence: spec in f4a5f768, cause in the next commit
+  failure: 'clients are served.*connection refused'
+  first_find: {seed: 54, cpu_s: 13, estimated: true}
+  native: {dir: nsq/native, test: TestExitHangs}
+
+- name: nsq-producer-hangs
+  project: go-nsq
+  title: Publish blocks forever
+  version: v1.1.0
+  related: https://github.com/nsqio/go-nsq/issues/130
+  spec: nsq/seedbed
+  spec_first: yes
+  evidence: spec in f4a5f768, cause in the next commit
+  failure: 'clients are served.*has not returned'
+  first_find: {seed: 446, cpu_s: 104, estimated: true}
+  native: {dir: nsq/native, test: TestProducerHangs}
+
+- name: dragonboat-tan-index
+  project: Dragonboat
+  title: Tan's index outlives the log that it points to
+  version: "1687904"
+  spec: dragonboat/seedbed
+  spec_first: yes
+  evidence: spec in f4a5f768, cause in the next commit
+  failure: 'failed to get term, entry unavailable'
+  first_find: {seed: 58, cpu_s: 65, estimated: true}
+  native: {dir: dragonboat/native, test: TestTanIndex}
 
 - name: workflows-dirty-database
   project: go-workflows
@@ -262,7 +346,7 @@
   spec_first: yes
   evidence: spec in 6a9024d8, cause in the commit that added this entry
   failure: 'clients are served.*i/o timeout'
-  first_find: {seed: 1349}
+  first_find: {seed: 1349, cpu_s: 796, estimated: true}
   native: {dir: raftkv/native, test: TestFollowerIgnoresItsSnapshot}
 
 - name: memberlist-lost-broadcast
@@ -355,7 +439,7 @@
   spec_first: no
   evidence: the spec was written after reading about the bug
   failure: 'inconsistent offsets|duplicate'
-  first_find: {seed: 10}
+  first_find: {seed: 10, cpu_s: 118.8}
 
 - name: etcd-watch-goes-back
   project: etcd
@@ -370,7 +454,7 @@
   evidence: the spec was written after reading about the bug
   failure: 'polls .* starting at offset \d+$'
   signature: 'nonmonotonic poll'
-  first_find: {seed: 25}
+  first_find: {seed: 25, cpu_s: 105, estimated: true}
 
 - name: etcd-early-progress
   project: etcd
@@ -385,7 +469,7 @@
   evidence: the spec was written after reading about the bug
   failure: 'logs are linearizable.*and so skips'
   signature: 'poll skip'
-  first_find: {seed: 17}
+  first_find: {seed: 17, cpu_s: 69, estimated: true}
 
 - name: etcd-watch-starved
   project: etcd
@@ -400,7 +484,7 @@
   evidence: the spec was written after reading about the bug
   failure: 'logs are linearizable.*and so skips'
   signature: 'poll skip'
-  first_find: {seed: 3}
+  first_find: {seed: 3, cpu_s: 17, estimated: true}
 
 - name: etcd-delete-compacted
   project: etcd
@@ -415,7 +499,7 @@
   evidence: the spec was written after reading about the bug
   failure: 'logs are linearizable.*and so skips'
   signature: 'poll skip'
-  first_find: {seed: 5}
+  first_find: {seed: 5, cpu_s: 21, estimated: true}
 
 - name: etcd-wal-purged
   project: etcd WAL

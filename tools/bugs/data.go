@@ -38,7 +38,8 @@ type bug struct {
 type firstFind struct {
 	Seed       int
 	CPUSeconds float64 `yaml:"cpu_s"`
-	Sweep      string  // a key of sweepMarks
+	Estimated  bool
+	Sweep      string // a key of sweepMarks
 }
 
 type nativeTest struct{ Dir, Test string }

@@ -88,7 +88,9 @@ func (b bug) formatCells() []string {
 	if b.FirstFind.Seed > 0 {
 		seed = strconv.Itoa(b.FirstFind.Seed) + sweepMarks[b.FirstFind.Sweep]
 	}
-	if b.FirstFind.CPUSeconds > 0 {
+	if b.FirstFind.Estimated {
+		cpu = fmt.Sprintf("≈ %.0f", b.FirstFind.CPUSeconds)
+	} else if b.FirstFind.CPUSeconds > 0 {
 		cpu = fmt.Sprintf("%.1f", b.FirstFind.CPUSeconds)
 	}
 	return []string{
