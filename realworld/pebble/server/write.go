@@ -14,7 +14,7 @@ func (d *database) Write(changes []store.Change) error {
 		d.maintenance.Go(func() { checkBackgroundJob(d.runMaintenance(changes[0].Key)) })
 	}
 	if drawPercent(*ingestPercent) {
-		return d.ingestChanges(changes)
+		return d.ingestDurably(changes)
 	}
 	batch, err := d.buildBatch(changes)
 	if err != nil {
@@ -81,6 +81,14 @@ func addToBatch(batch *pebbleBatch, c store.Change) (err error) {
 	default:
 		return errors.Join(err, batch.RangeKeySet(start, end, nil, []byte(c.Value), nil))
 	}
+}
+
+// ingestDurably flushes if there is no WAL: Ingest may return while its table is still queued behind a memtable.
+func (d *database) ingestDurably(changes []store.Change) error {
+	if err := d.ingestChanges(changes); err != nil || !d.options.DisableWAL {
+		return err
+	}
+	return d.db.Flush()
 }
 
 // ingestChanges applies changes atomically as one table, which Close syncs as Ingest requires.
