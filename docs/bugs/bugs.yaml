@@ -109,6 +109,30 @@
   first_find: {seed: 675, sweep: 9fc9850}
   native: {dir: engines/native, test: TestRoseDBJoinedEntries}
 
+- name: pebble-empty-checkpoint
+  project: Pebble
+  title: a checkpoint has an empty manifest
+  version: v2.1.7
+  spec: pebble/seedbed
+  spec_first: yes
+  evidence: spec in 34a42fd0, cause from its findings
+  failure: 'open checkpoint.*malformed manifest'
+  first_find: {seed: 110}
+  native: {dir: pebble/native, test: TestCheckpointAfterKilledOpen}
+
+- name: pebble-marker-lost
+  project: Pebble
+  title: all tables are deleted after a marker is lost (not on ext4)
+  version: v2.1.7
+  related: https://github.com/cockroachdb/pebble/pull/5381
+  spec: pebble/seedbed
+  spec_first: yes
+  evidence: spec in 34a42fd0, cause from its findings
+  failure: 'transactions are strict serializable'
+  signature: 'keys: linearizable'
+  first_find: {seed: 25}
+  native: {dir: pebble/native, test: TestMarkerLost}
+
 - name: raft-wal-sealed
   project: raft-wal
   title: appends fail after a restart during rotation
@@ -361,6 +385,18 @@
   signature: 'divergence'
   first_find: {seed: 20, sweep: plain}
   native: {dir: memberlist/older/native, test: TestLostBroadcast}
+
+- name: pebble-manifest-lost
+  project: Pebble
+  title: the marker names a manifest that was lost (not on ext4)
+  version: v2.1.7
+  known: https://github.com/cockroachdb/pebble/pull/5915
+  spec: pebble/seedbed
+  spec_first: yes
+  evidence: spec in 34a42fd0, cause from its findings
+  failure: 'could not open manifest file'
+  first_find: {seed: 52}
+  native: {dir: pebble/native, test: TestMarkerWithoutManifest}
 
 - name: tidwall-wal-torn-write
   project: tidwall/wal
