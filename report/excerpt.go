@@ -47,6 +47,9 @@ func (s *story) excerpt(text string, most int) string {
 // empty where there are no two.
 func describeDifference(text string) string {
 	const long = 60
+	if strings.Contains(text, `\"`) { // a quoted line of output with quotes of its own is one value
+		return ""
+	}
 	var values []string
 	for i, part := range strings.Split(text, `"`) {
 		if i%2 == 1 {

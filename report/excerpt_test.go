@@ -31,5 +31,7 @@ func TestWhereLongValuesDiffer(t *testing.T) {
 	same := strings.Repeat("v7;", 40)
 	text := tale(t, trace.Outcome{Detail: `get → "` + same + `v8;v9;" has no place: the state is "` + same + `v9;"`}, step(sim.KindFact, 1, "Has{v8 of 1}"))
 	require.Contains(t, text, "The values first differ at element 41, which is v8 in one and v9 in the other.")
+	printed := trace.Outcome{Detail: fmt.Sprintf("n1 printed %q", same+` "MANIFEST" is missing`)}
+	require.NotContains(t, tale(t, printed, step(sim.KindFact, 1, "Has{v8 of 1}")), "first differ")
 	require.NotContains(t, tale(t, trace.Outcome{Detail: `get → "v8" has no place: the state is "v9"`}, step(sim.KindFact, 1, "Has{v8 of 1}")), "alike")
 }
