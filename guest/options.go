@@ -43,8 +43,8 @@ type Options struct {
 	LyingSync bool
 	// Line is told of each line that the program prints; nil: nobody. All lines are in a recording of the run.
 	Line func(env sim.Env, line string)
-	// Event is told of the moments that faults can be aimed at: "create", "rename", "sync" and "synced" with a path, "log" with a
-	// line, "connect" and "accept"; nil: nobody.
+	// Event is told of the moments that faults can be aimed at: "create", "rename", "fsync", "sync" and "synced" with a path,
+	// "lock" and "relock" with a function, "log" with a line, "connect" and "accept"; nil: nobody.
 	Event func(kind, subject string)
 	// Contact is told when the program has connected to another node, or has received a datagram from one; nil: nobody.
 	Contact func(peer sim.NodeID)

@@ -164,11 +164,25 @@ func (p *preemptor) reachPoint(g interleave.Handle, site *interleave.Site, objec
 		return false
 	}
 	id := p.sites.symbols.ReadRegisters(p.memory, uint64(g)).ID
-	made := p.policy.Reach(interleave.Point{Handle: g, ID: int64(id), Site: site, Object: object})
+	point := interleave.Point{Handle: g, ID: int64(id), Site: site, Object: object}
+	if event := p.policy.ClassifyLock(point); event != "" {
+		if stall := p.kernel.ReportStallPoint(event, site.Function); stall > 0 {
+			p.kernel.Emit(preempt.NewFact(p.policy.Stall(point, stall)))
+			return true
+		}
+	}
+	made := p.policy.Reach(point)
 	if made != nil && len(p.options.Preemption.Schedule.Switches) > 0 { // a strategy's switches would flood the trace
 		p.kernel.Emit(preempt.NewFact(*made))
 	}
 	return made != nil
+}
+
+// StallAtEvent suspends the goroutine that is about to lock or to fsync, if it is called from Options.Event.
+func (n *node) StallAtEvent(d time.Duration) {
+	if n.machine != nil {
+		n.machine.StallAtEvent(d)
+	}
 }
 
 func (p *preemptor) runningGoroutine() uint32 {

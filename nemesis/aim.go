@@ -26,7 +26,7 @@ func (s Space) maybeAim(p *Plan) {
 		return
 	}
 	a := aiming{Drawing: &Drawing{dice: dice{stream: &stream}, space: &s, plan: p}}
-	if a.listKinds(); len(a.kinds) == 0 {
+	if a.listKinds(); a.maybeAimDuring() || len(a.kinds) == 0 {
 		return
 	}
 	a.adaptTimedFaults()
@@ -60,7 +60,7 @@ type aiming struct {
 func (a *aiming) listKinds() {
 	for _, k := range a.space.Faults {
 		kind := kindNamed(k.Kind)
-		if kind.Aim == nil || k.Count.Max < 2 || a.plan.Nodes < kind.Nodes || !a.restrictTo(kind) {
+		if kind.Aim == nil || len(kind.During) > 0 || k.Count.Max < 2 || a.plan.Nodes < kind.Nodes || !a.restrictTo(kind) {
 			continue
 		}
 		weight := 1
@@ -123,8 +123,7 @@ func (a *aiming) addFault() {
 	if a.Below(8) == 0 {
 		target = Target{Node: a.Node()}
 	}
-	calm := a.space.calmTime(a.plan)
-	e := Event{At: a.Span(Range[time.Duration]{calm, max(calm, a.plan.Duration-time.Microsecond)}), Fault: kind.Aim(target, a.Drawing)}
+	e := Event{At: a.drawStart(), Fault: kind.Aim(target, a.Drawing)}
 	e.On = a.drawTrigger(Role(e.Fault) == Emitter)
 	if !kind.instant() {
 		e.Until = min(e.At+a.drawWindow(k), a.plan.Duration)
@@ -133,6 +132,12 @@ func (a *aiming) addFault() {
 	if a.chance(k.CrashAfter) {
 		a.addCrashAfter(e, target)
 	}
+}
+
+// drawStart returns the time from which a fault waits for its event.
+func (a *aiming) drawStart() time.Duration {
+	calm := a.space.calmTime(a.plan)
+	return a.Span(Range[time.Duration]{calm, max(calm, a.plan.Duration-time.Microsecond)})
 }
 
 func (a *aiming) drawTrigger(atEmitter bool) Trigger {

@@ -157,7 +157,7 @@ func (s Space) drawFaults(d *Drawing, thin, late bool) {
 	defer func() { d.eligible, d.facts = nil, nil }()
 	for _, k := range s.Faults {
 		kind := kindNamed(k.Kind)
-		if kind.Late != late {
+		if kind.Late != late || len(kind.During) > 0 {
 			continue
 		}
 		k = k.of(kind)

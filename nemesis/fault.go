@@ -45,6 +45,9 @@ type Kind[F Fault] struct {
 	// Aim returns a fault of the target to follow an event, for automatic aiming: see Space.Aim. Nil means that the kind
 	// is never aimed.
 	Aim func(t Target, d *Drawing) F
+	// During lists the events, by their first words, inside which alone the fault has an effect. Only aiming draws such a kind,
+	// so it needs Aim and a Window, but no Draw.
+	During []string
 	// Nodes is the least size of a cluster for which the kind is drawn.
 	Nodes int
 	// Brief has the ranges that Always, Often and Seldom draw from, where they differ from Usual.

@@ -188,7 +188,10 @@ func (e *Event) fields(c *Codec) {
 
 // checkTarget refuses faults that wait for nothing, or for two things.
 func (e *Event) checkTarget(c *Codec, whom Target) {
-	switch {
+	switch k := kindOf(e.Fault); {
+	case k != nil && len(k.During) > 0 && (whom.Role != Emitter || !e.On.occursDuring(k.During)):
+		c.fail("a %s needs the role emitter and, in the field on, one of these events without a delay: %s",
+			k.Name, strings.Join(k.During, ", "))
 	case whom.Role == Emitter && e.On == Trigger{}:
 		c.fail("the role emitter requires a triggering fact in the field on")
 	case strings.HasPrefix(whom.Role, nextPrefix) && e.On != Trigger{}:

@@ -41,8 +41,10 @@ func register[F Fault](k Kind[F]) {
 		refuse("the name must be in snake case, such as clock_jump")
 	case of.Kind() != reflect.Struct:
 		refuse("%v is not a struct", of)
-	case k.Fields == nil || k.Draw == nil && !k.Scripted || k.Strike == nil:
+	case k.Fields == nil || k.Draw == nil && !k.Scripted && len(k.During) == 0 || k.Strike == nil:
 		refuse("it lacks Fields, Draw or Strike")
+	case len(k.During) > 0 && (k.Aim == nil || k.Usual.Window.Min == 0):
+		refuse("During needs Aim and a Window")
 	case (k.Crashes != nil || k.Pauses) && !of.Implements(reflect.TypeFor[aimed]()):
 		refuse("a fault that crashes or pauses a node must embed a Target")
 	case !strings.HasPrefix(zero.String(), of.Name()+"{"):
@@ -68,7 +70,7 @@ func register[F Fault](k Kind[F]) {
 func (k Kind[F]) eraseType() Kind[Fault] {
 	erased := Kind[Fault]{
 		Name: k.Name, Nodes: max(k.Nodes, 1), FindsNodes: k.FindsNodes, Usual: k.Usual, Brief: k.Brief, Late: k.Late,
-		Scripted: k.Scripted, StrikesDown: k.StrikesDown, Pauses: k.Pauses, Story: k.Story,
+		Scripted: k.Scripted, StrikesDown: k.StrikesDown, Pauses: k.Pauses, Story: k.Story, During: k.During,
 		Fields: func(f *Fault, c *Codec) {
 			own, _ := (*f).(F) // nil while it is read
 			if k.Fields(&own, c); c.in != nil {

@@ -751,6 +751,19 @@
   failure: 'commits only by entries of its own term'
   first_find: {seed: 6}
 
+- name: pebble-directory-sync
+  project: Pebble
+  title: a directory sync returns while another still runs (not on ext4)
+  version: v1.1.5
+  known: https://github.com/cockroachdb/pebble/commit/cbd534e661cc0f293532d03a31038d72aba4990f
+  fixed_in: v2.0.0
+  page: storage-engines.md#pebble-a-directory-sync-returns-while-another-still-runs
+  spec: pebble/v1
+  spec_first: no
+  evidence: the fault stall was added, and its draws were tuned, after sweeps had missed the bug
+  failure: 'cannot open the store: L\d: .*unknown to the objstorage provider'
+  first_find: {seed: 971}
+
 - name: raft-wal-unreadable
   project: raft-wal
   title: unreadable after tail truncation

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/stall"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -121,6 +122,9 @@ func (w *World) checkGroupFaults(g *Group) error {
 func (w *World) checkAddedFaultKind(path, kind string) error {
 	if slices.Contains(plannedKinds, kind) {
 		return w.errorAt(path, "%s cannot be added here: plans have it if the spec has versions or operators", kind)
+	}
+	if kind == stall.Kind && w.Faults.Blind {
+		return w.errorAt(path, "stalls are aimed at events, which faults.blind turns off; remove one of the two")
 	}
 	return cmp.Or(w.checkFaultKind(path, kind), w.checkFaultOwner(path, kind))
 }

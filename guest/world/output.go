@@ -9,7 +9,9 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/stall"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/interleave"
 	"github.com/seedbed-sim/seedbed/internal/logline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -209,15 +211,21 @@ func watchDisks(r *harness.Run) (hasFailed func(id sim.NodeID) bool) {
 }
 
 // programEvents are the kinds of guest.Options.Event.
-var programEvents = []string{"accept", "connect", "create", "log", "rename", "sync", "synced"}
+var programEvents = append([]string{"accept", "connect", "create", "log", "rename", "sync", "synced"}, stall.Events...)
 
 // newEventReporter returns the guest.Options.Event of a node. It is nil in runs without aimed faults, which so pay nothing.
 func newEventReporter(r *harness.Run, id sim.NodeID) func(kind, subject string) {
 	if !r.Plan.Aimed() {
 		return nil
 	}
+	stalls := stall.IsAwaited(r.Plan, stall.Events...)
 	return func(kind, subject string) {
-		if r.World.Now() < r.QuietFrom() {
+		switch {
+		case r.World.Now() >= r.QuietFrom():
+		case slices.Contains(stall.Events, kind) && (!stalls || !isFaultPhase(r, 0)): // picks would be wasted on startup code
+		case kind == interleave.LockEvent || kind == interleave.RelockEvent:
+			r.ReportEvent(id, kind+" "+subject)
+		default:
 			r.ReportEvent(id, strings.TrimSpace(kind+" "+logline.Template(subject)))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/stall"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/interleave"
 	"github.com/seedbed-sim/seedbed/internal/preempt"
@@ -52,20 +53,27 @@ func (w *World) checkSwitches(switches []preempt.Switch) error {
 func (w *World) preemptServer(r *harness.Run, id sim.NodeID) *interleave.Node {
 	space := &r.Scenario.Space
 	exempt := len(space.Groups) > 0 && space.Exempts("pause", id)
-	return newPreemption(r, w.Nodes[id-1].Name, func(hold time.Duration) bool {
-		setup, complete := r.SetupTime()
-		now := time.Duration(r.World.Now()) - setup
-		return !exempt && complete && now >= space.Calm && now+hold <= r.Plan.Duration
-	})
+	c := newPreemptionConfig(r, w.Nodes[id-1].Name)
+	c.MayHold = func(hold time.Duration) bool { return !exempt && isFaultPhase(r, hold) }
+	c.LockEvents = stall.IsAwaited(r.Plan, interleave.LockEvent, interleave.RelockEvent)
+	return interleave.NewNode(c)
+}
+
+// isFaultPhase reports whether the fault phase has begun, and lasts for at least so long.
+func isFaultPhase(r *harness.Run, left time.Duration) bool {
+	setup, complete := r.SetupTime()
+	now := time.Duration(r.World.Now()) - setup
+	return complete && now >= r.Scenario.Space.Calm && now+left <= r.Plan.Duration
 }
 
 // preemptWorkload allows no holds, since no fault strikes the workload.
 func preemptWorkload(r *harness.Run) *interleave.Node {
-	return newPreemption(r, workloadNode, func(time.Duration) bool { return false })
+	return interleave.NewNode(newPreemptionConfig(r, workloadNode))
 }
 
-func newPreemption(r *harness.Run, name string, mayHold func(time.Duration) bool) *interleave.Node {
-	return interleave.NewNode(interleave.Config{
-		Schedule: r.Plan.Preemption, Seed: r.Plan.Seed, Name: name, MayHold: mayHold, Log: r.SwitchLog,
-	})
+func newPreemptionConfig(r *harness.Run, name string) interleave.Config {
+	return interleave.Config{
+		Schedule: r.Plan.Preemption, Seed: r.Plan.Seed, Name: name, Log: r.SwitchLog,
+		MayHold: func(time.Duration) bool { return false },
+	}
 }

@@ -103,6 +103,7 @@ var rules = []rule{
 	{pkg: "guest/internal/linux", linted: true},
 	{pkg: "guest/internal/kernel", ours: "guest/internal/* guest/wasi internal/volume sim clock"}, // never WebAssembly
 	{pkg: "guest/internal/intrinsic"},
+	{pkg: "guest/internal/stall", ours: "guest/internal/kernel internal/interleave nemesis sim"},
 	{pkg: "guest/internal/x86", linted: true},
 	{pkg: "guest/internal/jit", ours: "guest/internal/x86", others: "golang.org/x/sys"},
 	{pkg: "guest/wasm", ours: "guest/internal/wasm"},
@@ -116,7 +117,7 @@ var rules = []rule{
 	{pkg: "internal/services/s3", ours: "guest/service internal/s3route models/objectstore nemesis/objectfaults nemesis trace sim clock"},
 	{pkg: "internal/services/kafka", ours: "guest guest/service internal/kafka internal/wire internal/collect harness checkers nemesis sim clock",
 		others: "github.com/twmb/franz-go github.com/klauspost/compress github.com/pierrec/lz4/v4"},
-	{pkg: "guest/world", ours: "internal/preempt internal/interleave internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/logline internal/runlog", others: "go.yaml.in/yaml/v3"},
+	{pkg: "guest/world", ours: "guest/internal/stall internal/preempt internal/interleave internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/logline internal/runlog", others: "go.yaml.in/yaml/v3"},
 	{pkg: "guest/build", ours: "internal/codecover internal/provenance guest/wasm internal/cache", others: "golang.org/x/sys"},            // runs the go command, and knows no world
 	{pkg: "guest/suite", ours: "internal/preempt internal/interleave internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 

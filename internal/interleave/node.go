@@ -6,6 +6,7 @@
 package interleave
 
 import (
+	"slices"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/preempt"
@@ -14,21 +15,23 @@ import (
 
 // Config describes one machine in one run.
 type Config struct {
-	Schedule *preempt.Schedule
-	Seed     uint64
-	Name     string                     // as switches name the machine
-	MayHold  func(d time.Duration) bool // whether a hold of this length may begin now
-	Log      *preempt.Log               // may be nil
+	Schedule   *preempt.Schedule
+	Seed       uint64
+	Name       string                     // as switches name the machine
+	MayHold    func(d time.Duration) bool // whether a hold of this length may begin now
+	Log        *preempt.Log               // may be nil
+	LockEvents bool                       // see ClassifyLock
 }
 
 // Node is the state of a schedule that outlives a machine's processes.
 type Node struct {
 	Config
-	draws   sim.Stream
-	sites   sim.Stream    // indexed by a site's hash
-	visits  map[visit]int // keys have the number 0
-	listed  map[visit]int // indexes of Schedule.Switches
-	current *Scheduler
+	isReplay bool // only listed switches are made
+	draws    sim.Stream
+	sites    sim.Stream    // indexed by a site's hash
+	visits   map[visit]int // keys have the number 0
+	listed   map[visit]int // indexes of Schedule.Switches
+	current  *Scheduler
 }
 
 // visit identifies a switch point in a way that switches of other goroutines seldom change.
@@ -41,20 +44,25 @@ type visit struct {
 // Site is a preempt.Site with its hash.
 type Site struct {
 	preempt.Site
-	hash uint64
+	hash   uint64
+	isLock bool
 }
 
 // NewSite hashes a site.
 func NewSite(s preempt.Site) *Site {
-	return &Site{s, sim.NewStream(uint64(s.Line), s.Op+" "+s.File).At(0)}
+	return &Site{s, sim.NewStream(uint64(s.Line), s.Op+" "+s.File).At(0), slices.Contains(lockOps, s.Op)}
 }
 
-// NewNode returns nil if there is no schedule.
+// NewNode returns nil if the machine needs no switch points.
 func NewNode(c Config) *Node {
+	isReplay := c.Schedule == nil || len(c.Schedule.Switches) > 0
 	if c.Schedule == nil {
-		return nil
+		if !c.LockEvents {
+			return nil
+		}
+		c.Schedule = new(preempt.Schedule)
 	}
-	n := &Node{Config: c, visits: map[visit]int{}, listed: map[visit]int{}}
+	n := &Node{Config: c, isReplay: isReplay, visits: map[visit]int{}, listed: map[visit]int{}}
 	n.Reseed(c.Seed)
 	for i, s := range c.Schedule.Switches {
 		if s.Node == c.Name {
@@ -80,8 +88,6 @@ func (n *Node) CPUTime() time.Duration {
 	}
 	return n.current.clock.CPUTime()
 }
-
-func (n *Node) isReplay() bool { return len(n.Schedule.Switches) > 0 }
 
 func (n *Node) countVisit(p Point) visit {
 	v := visit{goroutine: p.ID, site: p.Site.hash}

@@ -43,17 +43,20 @@ type goroutine struct {
 	slot     int    // 1 + its index in queued; 0 if it is not there
 	cause    string // why it is runnable: preempt.Start, Wake or Timer; empty after a switch
 	object   uint32
+	locks    [recentLocks]*Site // latest first
 
 	preempted *preempt.Switch // nil unless a switch is in force
 	until     time.Duration   // the end of its hold
 	parkedCPU time.Duration
+	stalled   bool // the hold is a fault
 }
 
 // A preempted goroutine resumes anyway once others have computed for this long without a pause: they may be spinning
 // until it makes progress.
 const (
-	starvationLimit     = 250 * time.Microsecond
-	heldStarvationLimit = 2 * time.Millisecond
+	starvationLimit        = 250 * time.Microsecond
+	heldStarvationLimit    = 2 * time.Millisecond
+	stalledStarvationLimit = 20 * time.Millisecond
 )
 
 // StartProcess returns the scheduler of the machine's next process.
@@ -72,7 +75,7 @@ func (s *Scheduler) Reach(p Point) *preempt.Switch {
 	v := n.countVisit(p)
 	var hold time.Duration
 	var switches bool
-	if g.object = p.Object; n.isReplay() {
+	if g.object = p.Object; n.isReplay {
 		hold, switches = s.followList(g, v)
 	} else {
 		hold, switches = s.followStrategy(g, p.Site)
@@ -154,7 +157,9 @@ func (s *Scheduler) ResumeStarved() Handle {
 	for i, g := range s.parked {
 		limit := starvationLimit
 		if g.until > s.clock.Monotonic() {
-			limit = heldStarvationLimit
+			if limit = heldStarvationLimit; g.stalled {
+				limit = stalledStarvationLimit
+			}
 		}
 		if s.clock.CPUTime()-max(g.parkedCPU, s.idleCPU) > limit {
 			g.priority = priorities + int64(s.points) // or it would starve again at its next point
@@ -182,10 +187,10 @@ func (s *Scheduler) LimitWait(wait time.Duration) time.Duration {
 
 func (s *Scheduler) unpark(i int) Handle {
 	g := s.parked[i]
-	if s.node.Log != nil {
+	if s.node.Log != nil && !g.stalled {
 		s.node.Log.MarkResumed(g.preempted)
 	}
-	g.preempted, s.parked = nil, slices.Delete(s.parked, i, i+1)
+	g.preempted, g.stalled, s.parked = nil, false, slices.Delete(s.parked, i, i+1)
 	s.redrawConflicts(g)
 	return g.handle
 }

@@ -97,7 +97,7 @@ func (s *Scheduler) hasRivalAbove(priority int64) bool {
 
 // redrawConflicts is the rule of POS: when an operation runs, pending ones on the same object get new priorities.
 func (s *Scheduler) redrawConflicts(running *goroutine) {
-	if s.node.Schedule.Strategy != preempt.POS || s.node.isReplay() {
+	if s.node.Schedule.Strategy != preempt.POS || s.node.isReplay {
 		return
 	}
 	for _, g := range s.parked {

@@ -24,7 +24,7 @@ func (l *Log) Switches() (list []Switch) {
 	return list
 }
 
-// Preempted is the fact that one of a schedule's listed switches was made.
+// Preempted is the fact that one of a schedule's listed switches was made, or that a fault has stalled a goroutine at a lock.
 type Preempted struct{ Switch string }
 
 // NewFact omits the node, which the fact's step has.

@@ -35,4 +35,5 @@ clients:
 faults:
   calm: 2s
   density: 30 # maintenance and watches need a cluster that is mostly available
+  with: [stall]
   without: [clock_freeze] # leases rely on the leader's clock

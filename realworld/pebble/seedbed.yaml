@@ -30,5 +30,5 @@ clients:
   timeout: 1s
 faults:
   time: 4s
-  with: [sync_error, disk_full]
+  with: [sync_error, disk_full, stall]
   without: [clock_drift, clock_freeze, clock_jump, duplicating, flaky, heavy_tail, lossy, reordering, slow]

@@ -73,8 +73,16 @@ func (c *call) syncDescriptor(dataOnly bool) (int64, error) {
 	case !f.IsRegular() && !f.IsDir() || f.Mount.Kind == vfs.Virtual:
 		return 0, linux.EINVAL
 	}
-	c.files.maps.writeBack(f.Node, vfs.WholeFile)
-	return c.syncFiles(0, dataOnly, &f.Handle)
+	begin := func(c *call) (int64, error) {
+		c.files.maps.writeBack(f.Node, vfs.WholeFile)
+		return c.syncFiles(0, dataOnly, &f.Handle)
+	}
+	if c.config.Event != nil && f.Mount.Kind == vfs.Disk {
+		if stall := c.ReportStallPoint(FsyncEvent, f.Node.Path()); stall > 0 {
+			return c.awaitUntil(c.Monotonic()+stall, func() bool { return false }, begin)
+		}
+	}
+	return begin(c)
 }
 
 // syncFiles blocks the calling thread until some files are durable, one after the other, and then returns result.

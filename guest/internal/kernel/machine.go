@@ -40,10 +40,11 @@ type Machine struct {
 	heard    map[sim.NodeID]bool // nodes from which a message has arrived since the process started
 	stopping bool                // a signal was sent, and the supervisor is to wait for Start
 
-	inEvent    bool // see KillAtEvent
-	notified   bool // see IdleUntilNotified
-	signalled  bool // see WasSignalled
-	failedSync bool // see HasFailedSync
+	inEvent    bool          // see KillAtEvent
+	stall      time.Duration // see StallAtEvent
+	notified   bool          // see IdleUntilNotified
+	signalled  bool          // see WasSignalled
+	failedSync bool          // see HasFailedSync
 }
 
 // Boot returns the machine of a node that has just started.
