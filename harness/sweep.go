@@ -52,6 +52,8 @@ type Tally struct {
 	errSeed uint64
 	counts  map[string]*Distribution
 	covered []Covered // by name
+
+	firstSeeds map[string]uint64 // by count; see FirstSeed
 }
 
 // Finding is one way in which runs failed.
@@ -162,7 +164,7 @@ func (s *Scenario) Watched(p nemesis.Plan, o Options, dog *Watchdog) Result {
 
 // NewTally is one of no runs.
 func NewTally(s *Scenario) *Tally {
-	return &Tally{Scenario: s, counts: make(map[string]*Distribution)}
+	return &Tally{Scenario: s, counts: make(map[string]*Distribution), firstSeeds: make(map[string]uint64)}
 }
 
 func (t *Tally) addResult(r *Result) {
@@ -182,6 +184,9 @@ func (t *Tally) addResult(r *Result) {
 	t.Checks.Add(r.Checks)
 	for _, c := range r.Contents {
 		collect.Entry(t.counts, c.Name).Add(c.N)
+		if c.N > 0 {
+			t.keepFirstSeed(c.Name, r.Seed)
+		}
 	}
 	for _, c := range r.Coverage {
 		t.mergeCoverage(Covered{c.Name, c.N, min(c.N, 1)})
@@ -204,6 +209,9 @@ func (t *Tally) Merge(o *Tally) {
 	for name, d := range o.counts {
 		collect.Entry(t.counts, name).Merge(d)
 	}
+	for name, seed := range o.firstSeeds {
+		t.keepFirstSeed(name, seed)
+	}
 	for _, c := range o.covered {
 		t.mergeCoverage(c)
 	}
@@ -216,6 +224,12 @@ func (t *Tally) Merge(o *Tally) {
 func (t *Tally) keepErr(seed uint64, err error) {
 	if err != nil && (t.Err == nil || seed < t.errSeed) {
 		t.Err, t.errSeed = err, seed
+	}
+}
+
+func (t *Tally) keepFirstSeed(count string, seed uint64) {
+	if first, ok := t.firstSeeds[count]; !ok || seed < first {
+		t.firstSeeds[count] = seed
 	}
 }
 
@@ -250,6 +264,9 @@ func (t *Tally) Total(count string) int64 {
 	}
 	return d.Sum()
 }
+
+// FirstSeed returns the smallest seed in which a count was positive, or 0 if none is known.
+func (t *Tally) FirstSeed(count string) uint64 { return t.firstSeeds[count] }
 
 // Counts returns the names of all counts, sorted.
 func (t *Tally) Counts() []string {

@@ -22,6 +22,8 @@ type tallyJSON struct {
 	Checks   *checkers.Sweep       `json:"checks"`
 	Contents map[string][][2]int64 `json:"contents"` // each value of a count, and in how many runs it came
 	Coverage []coveredJSON         `json:"coverage"`
+
+	FirstSeeds map[string]string `json:"first_seeds,omitempty"` // by count
 }
 
 type findingJSON struct {
@@ -43,6 +45,7 @@ func (t *Tally) MarshalJSON() ([]byte, error) {
 	j := tallyJSON{
 		Seeds: t.Seeds, Valid: t.Valid, Invalid: t.Invalid, Unknown: t.Unknown, Expected: t.Expected, Steps: t.Steps,
 		Findings: []findingJSON{}, Checks: &t.Checks, Contents: map[string][][2]int64{}, Coverage: []coveredJSON{},
+		FirstSeeds: map[string]string{},
 	}
 	for _, f := range t.Findings {
 		one := findingJSON{f.Signature, f.Verdict.String(), f.Expected, f.Runs, nil}
@@ -57,6 +60,9 @@ func (t *Tally) MarshalJSON() ([]byte, error) {
 			values[i] = [2]int64{v.value, v.times}
 		}
 		j.Contents[name] = values
+	}
+	for name, seed := range t.firstSeeds {
+		j.FirstSeeds[name] = strconv.FormatUint(seed, 10)
 	}
 	for _, c := range t.covered {
 		j.Coverage = append(j.Coverage, coveredJSON(c))
@@ -96,6 +102,13 @@ func (t *Tally) UnmarshalJSON(data []byte) error {
 		for _, v := range values {
 			collect.Entry(t.counts, name).addValue(v[0], v[1])
 		}
+	}
+	for name, text := range j.FirstSeeds {
+		seed, err := strconv.ParseUint(text, 10, 64)
+		if err != nil {
+			return fmt.Errorf("the count %q has the invalid seed %q", name, text)
+		}
+		t.keepFirstSeed(name, seed)
 	}
 	for _, c := range j.Coverage {
 		t.mergeCoverage(Covered(c))

@@ -28,7 +28,7 @@ func TestNodesThatNeverMeetNameALoopbackListener(t *testing.T) {
 	for _, listen := range []string{"listen=127.0.0.1:7000", "listen-udp=127.0.0.1:7000"} {
 		tally := sweepHabits(t, "nodes: {n1: {args: "+listen+"}, n2: {args: send=n1:7000 dial=n1:7000, delay: 1s}}", 2)
 		require.Equal(t, []string{"the nodes never exchanged a packet", "ports are bound to loopback"}, summaries(tally), listen)
-		assert.Equal(t, loopbackAdvice+":\nn1 port 7000 (2×)", tally.Remarks()[1].Detail)
+		assert.Equal(t, loopbackAdvice+":\nn1 port 7000 (2×, first in seed 1)", tally.Remarks()[1].Detail)
 	}
 	unused := sweepHabits(t, "nodes: {n1: {args: listen=127.0.0.1:6060 listen=:7000}, n2: {args: dial=n1:7000}}", 2)
 	assert.Empty(t, unused.Remarks())

@@ -71,6 +71,15 @@ func (p *panicked) diagnosis() harness.Diagnosis {
 	return harness.Diagnosis{Symptom: fmt.Sprintf("panic in %s, stack %08x", frames[0], h.Sum32()), Stack: p.stack}
 }
 
+// summary is the message without its values, and the panic site: unrelated nil dereferences have the same message.
+func (p *panicked) summary() string {
+	symptom := symptomOf(strings.TrimPrefix(p.message, "panic: "))
+	if frames := p.frames(); len(frames) > 0 {
+		return symptom + ", in " + frames[0]
+	}
+	return symptom
+}
+
 // frames lists the frames of the first goroutine outside the runtime, each once however deep a recursion is.
 func (p *panicked) frames() (frames []string) {
 	lines := strings.Split(p.stack, "\n")

@@ -87,7 +87,7 @@ func (o *outputRules) checkPanic(id sim.NodeID, p *panicked, noPanic *checkers.P
 		}
 	}
 	if allowed {
-		o.run.Contents.Add(allowedMessage+harness.Printable(symptomOf(strings.TrimPrefix(p.message, "panic: "))), 1)
+		o.run.Contents.Add(allowedMessage+harness.Printable(p.summary()), 1)
 		return
 	}
 	o.run.Diagnose(p.diagnosis())

@@ -173,7 +173,7 @@ func remarkOnCounts(t *harness.Tally, prefix, summary, advice string) []harness.
 	var kinds, lines []string
 	for _, name := range t.Counts() {
 		if kind, ok := strings.CutPrefix(name, prefix); ok {
-			kinds, lines = append(kinds, kind), append(lines, fmt.Sprintf("%s (%d×)", kind, t.Total(name)))
+			kinds, lines = append(kinds, kind), append(lines, fmt.Sprintf("%s (%s)", kind, describeOccurrences(t, name)))
 		}
 	}
 	if len(kinds) == 0 {
@@ -183,4 +183,12 @@ func remarkOnCounts(t *harness.Tally, prefix, summary, advice string) []harness.
 		summary += ": HTTP " + strings.Join(kinds, ", ")
 	}
 	return []harness.Remark{{Summary: summary, Detail: advice + ":\n" + strings.Join(lines, "\n")}}
+}
+
+// describeOccurrences gives a count's total and, for a sweep of several seeds, a seed that reproduces it.
+func describeOccurrences(t *harness.Tally, count string) string {
+	if seed := t.FirstSeed(count); seed != 0 && t.Seeds > 1 {
+		return fmt.Sprintf("%d×, first in seed %d", t.Total(count), seed)
+	}
+	return fmt.Sprintf("%d×", t.Total(count))
 }

@@ -116,7 +116,8 @@ func TestPanicsCanBeAllowed(t *testing.T) {
 		tally := sweepHabits(t, "nodes: 1\n"+spec, 8)
 		if want == "" {
 			assert.Empty(t, signatures(tally), spec)
-			assert.Equal(t, []string{"allowed panics"}, summaries(tally), spec)
+			require.Equal(t, []string{"allowed panics"}, summaries(tally), spec)
+			assert.Regexp(t, `, in main\.\S+ \(\w+\.go:\d+\) \(\d+×, first in seed [1-8]\)`, tally.Remarks()[0].Detail, spec)
 		} else if assert.Len(t, tally.Findings, 1, spec) {
 			assert.Contains(t, tally.Findings[0].Signature, want, spec)
 		}
