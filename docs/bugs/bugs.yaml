@@ -120,6 +120,31 @@
   first_find: {seed: 110}
   native: {dir: pebble/native, test: TestCheckpointAfterKilledOpen}
 
+- name: pebble-failed-open-panics
+  project: Pebble
+  title: a failed Open crashes the process
+  version: v2.1.7
+  spec: pebble/panics
+  spec_first: no
+  evidence: a sweep of pebble/seedbed listed the panic as allowed, and this stricter spec came afterwards
+  failure: 'element has outstanding references'
+  signature: 'panic in genericcache'
+  first_find: {seed: 24, cpu_s: 18, estimated: true}
+  native: {dir: pebble/native, test: TestFailedOpenPanics}
+
+- name: pebble-blob-abort
+  project: Pebble
+  title: a failed write of a blob file panics
+  version: v2.1.7
+  known: https://github.com/cockroachdb/pebble/pull/6129
+  spec: pebble/panics
+  spec_first: no
+  evidence: a sweep of pebble/seedbed listed the panic as allowed, and this stricter spec came afterwards
+  failure: 'no program panics.*nil pointer dereference'
+  signature: 'fileBufferedWritable..Abort'
+  first_find: {seed: 19, cpu_s: 14, estimated: true}
+  native: {dir: pebble/native, test: TestBlobWriterPanics}
+
 - name: pebble-marker-lost
   project: Pebble
   title: all tables are deleted after a marker is lost (not on ext4)
@@ -216,6 +241,17 @@
   first_find: {seed: 390, cpu_s: 148, estimated: true}
   native: {dir: prometheus/native, test: TestTornRecordBlocksCheckpoints}
 
+- name: prometheus-record-with-hole
+  project: Prometheus WAL
+  title: a record with missing pages passes as intact
+  version: v0.316.0
+  spec: prometheus/seedbed
+  spec_first: no
+  evidence: the spec was written after reading the package
+  failure: 'valid checksum: invalid size'
+  first_find: {seed: 1350, cpu_s: 510, estimated: true}
+  native: {dir: prometheus/native, test: TestRecordWithHole}
+
 - name: nsq-exit-hangs
   project: NSQ
   title: nsqd hangs on SIGTERM
@@ -227,6 +263,18 @@
   failure: 'clients are served.*connection refused'
   first_find: {seed: 54, cpu_s: 13, estimated: true}
   native: {dir: nsq/native, test: TestExitHangs}
+
+- name: nsq-duplicate-stalls
+  project: NSQ
+  title: a duplicate message stalls a consumer
+  version: v1.3.0
+  related: https://github.com/nsqio/nsq/issues/1146
+  spec: nsq/seedbed
+  spec_first: yes
+  evidence: spec in f4a5f768, cause from its findings
+  failure: 'clients are served.*/stats'
+  first_find: {seed: 1232, cpu_s: 295, estimated: true}
+  native: {dir: nsq/native, test: TestDuplicateStallsConsumer}
 
 - name: nsq-producer-hangs
   project: go-nsq
@@ -250,6 +298,18 @@
   failure: 'failed to get term, entry unavailable'
   first_find: {seed: 58, cpu_s: 65, estimated: true}
   native: {dir: dragonboat/native, test: TestTanIndex}
+
+- name: watermill-handler-outlives
+  project: Watermill
+  title: a handler runs after the router has closed
+  version: v1.5.3
+  related: https://github.com/ThreeDotsLabs/watermill/issues/446
+  spec: watermill/seedbed
+  spec_first: no
+  evidence: the check was written after we suspected the race from reading Close
+  failure: 'a handler outlives the router'
+  first_find: {seed: 4042, cpu_s: 629, estimated: true}
+  native: {dir: watermill/native, test: TestHandlerOutlivesRouter}
 
 - name: workflows-dirty-database
   project: go-workflows

@@ -5,6 +5,7 @@
 package native
 
 import (
+	"bytes"
 	"errors"
 	"log/slog"
 	"os"
@@ -19,6 +20,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/realworld/engines/native/inject"
 )
+
+const pageSize = 32 << 10
 
 var check = inject.Check
 
@@ -71,6 +74,33 @@ func TestTornRecordBlocksCheckpoints(t *testing.T) {
 	if err := writeCheckpoint(openLog(t, dir), 1); err != nil {
 		t.Fatalf("BUG: replay found no corruption, but Checkpoint returned: %v", err)
 	}
+}
+
+func TestTornRecordIsReturned(t *testing.T) {
+	dir, written := t.TempDir(), encodeSeries(40_000)
+	log := openLog(t, dir)
+	inject.LimitFileSize(t, pageSize+1, func() { t.Log("Log:", log.Log(written)) })
+	checkFirstRecord(t, dir, written)
+}
+
+func TestRecordWithHole(t *testing.T) {
+	dir, written := t.TempDir(), encodeSeries(80_000)
+	check(t, openLog(t, dir).Log(written))
+	segment, err := os.OpenFile(wlog.SegmentName(dir, 0), os.O_WRONLY, 0)
+	check(t, err)
+	_, err = segment.WriteAt(make([]byte, pageSize), pageSize) // as if the second page had not been written back
+	check(t, errors.Join(err, segment.Close()))
+	checkFirstRecord(t, dir, written)
+}
+
+// checkFirstRecord accepts an error or an empty log, but no record other than the written one.
+func checkFirstRecord(t *testing.T, dir string, written []byte) {
+	segments, err := wlog.NewSegmentsReader(dir)
+	check(t, err)
+	if reader := wlog.NewReader(segments); reader.Next() && !bytes.Equal(reader.Record(), written) {
+		t.Errorf("BUG: a record of %d bytes is read as one of %d, without an error", len(written), len(reader.Record()))
+	}
+	check(t, segments.Close())
 }
 
 func openLog(t *testing.T, dir string) *wlog.WL {
