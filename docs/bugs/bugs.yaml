@@ -182,6 +182,28 @@
   first_find: {seed: 1294, cpu_s: 763, estimated: true}
   native: {dir: raftkv/native, test: TestLeaderDemotesItself}
 
+- name: nats-shutdown-drops-consumers
+  project: NATS
+  title: a shutdown during recovery deletes durable consumers
+  version: v2.15.3
+  related: https://github.com/nats-io/nats-server/pull/7699
+  spec: nats/full
+  spec_first: yes
+  evidence: found by seed 231 of the campaign on v2.15.4, with the client and faults of 38bfbeb0
+  failure: 'clients are served.*consumer not found'
+  native: {dir: nats/native, test: TestShutdownDuringRecovery}
+
+- name: nats-drained-queue
+  project: NATS
+  title: a drained work queue has no leader after a power failure
+  version: v2.15.3
+  related: https://github.com/nats-io/nats-server/issues/5412
+  spec: nats/full
+  spec_first: yes
+  evidence: found by seed 200 of the campaign on v2.15.4, with the spec and server of 38bfbeb0
+  failure: 'clients are served.*no response from stream'
+  native: {dir: nats/native, test: TestDrainedQueue}
+
 - name: nats-no-leader
   project: NATS
   title: no leader with two servers of three
@@ -773,13 +795,13 @@
   known: https://github.com/nats-io/nats-server/commit/cd845036ab79f103aa084b5a8be390649f758e32
   fixed_in: v2.12.3
   page: servers.md#nats-new-servers-count-before-the-quorum-grows
-  clean: 112 (v2.15.4)
+  clean: 255 (v2.15.4)
   spec: nats/full
   with: nats-server/v2:v2.12.1
   spec_first: no
   evidence: the spec and its check were written after reading the fix
   failure: 'new ones included|one entry is committed at each index'
-  first_find: {seed: 11, cpu_s: 156} # includes relinking the programs
+  first_find: {seed: 11, cpu_s: 60.9}
 
 - name: nats-vote-forgotten
   project: NATS
@@ -788,13 +810,13 @@
   known: https://github.com/nats-io/nats-server/pull/7698
   fixed_in: v2.12.4
   page: servers.md#nats-a-leader-forgets-its-vote-when-it-steps-down
-  clean: 112 (v2.15.4)
+  clean: 255 (v2.15.4)
   spec: nats/full
   with: nats-server/v2:v2.12.1
   spec_first: no
   evidence: the spec and its check were written after reading the fix
   failure: 'a vote lasts for its term'
-  first_find: {seed: 2, cpu_s: 32.3}
+  first_find: {seed: 2, cpu_s: 26.1}
 
 - name: nats-inherited-commit
   project: NATS
@@ -803,13 +825,28 @@
   known: https://github.com/nats-io/nats-server/pull/7955
   fixed_in: v2.12.6
   page: servers.md#nats-a-new-leader-commits-entries-of-earlier-terms
-  clean: 112 (v2.15.4)
+  clean: 255 (v2.15.4)
   spec: nats/full
   with: nats-server/v2:v2.12.1
   spec_first: no
   evidence: the spec and its check were written after reading the fix
   failure: 'commits only by entries of its own term'
-  first_find: {seed: 6}
+  first_find: {seed: 6, cpu_s: 45.6}
+
+- name: nats-replay-shrinks-group
+  project: NATS
+  title: a restarted server forgets the size of its group
+  version: v2.12.4
+  known: https://github.com/nats-io/nats-server/pull/7850
+  fixed_in: v2.12.5
+  page: servers.md#nats-a-restarted-server-forgets-the-size-of-its-group
+  clean: 40 (v2.15.4)
+  spec: nats/full
+  with: nats-server/v2:v2.12.4
+  spec_first: no
+  evidence: the rule was added after a seed had triggered the bug unnoticed
+  failure: 'a group shrinks by one member at a time'
+  first_find: {seed: 40, cpu_s: 172, estimated: true}
 
 - name: pebble-directory-sync
   project: Pebble

@@ -24,6 +24,8 @@ output:
   - {match: '^audit: forgets its vote', never: a vote lasts for its term}
   - {match: '^audit: commits up to inherited', never: a leader commits only by entries of its own term}
   - {match: '^audit: has a quorum of', never: a quorum is a majority}
+  # Other steps may be larger, because a new group begins with an estimate of its size.
+  - {match: '^Decreasing our clustersize: [3-9] -> 1 ', never: a group shrinks by one member at a time}
 operators:
   join: {client: true, effect: join}
   remove: {client: true, effect: remove}

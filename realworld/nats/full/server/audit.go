@@ -106,10 +106,19 @@ func (a *auditor) watchGroup(g *group) {
 			g.check(before, now)
 			before = now
 		}
+		if *rule == "commits" && g.hasInheritedEntries(now) {
+			interval = time.Millisecond // an early commit shows only until the next one, a round trip later
+		}
 		if timer = nil; now.leads() || interval < 4*time.Millisecond {
 			timer = time.After(interval)
 		}
 	}
+}
+
+// hasInheritedEntries reports whether a leader has uncommitted entries of earlier terms.
+func (g *group) hasInheritedEntries(s sample) bool {
+	c := g.campaign.Load()
+	return s.leads() && c.term == s.Term && s.Committed < c.lastIndex
 }
 
 func (a *auditor) takeSample(g *group) (sample, bool) {
@@ -137,9 +146,7 @@ func (g *group) check(before, now sample) {
 	if *rule == "votes" && before.Vote != "" && before.State != "CANDIDATE" && now.Vote != before.Vote {
 		log.Printf("audit: forgets its vote of term %d", now.Term)
 	}
-	if *rule == "quorums" {
-		now.checkQuorum()
-	}
+	now.checkQuorum()
 }
 
 // checkCommits handles an advance of a leader's commit index.
@@ -164,7 +171,7 @@ func (s sample) checkQuorum() {
 	switch servers := len(s.Peers) + 1; {
 	case s.Quorum <= members/2:
 		log.Printf("audit: has a quorum of %d with %d other members", s.Quorum, members)
-	case s.leads() && members < len(s.Peers) && s.Quorum <= servers/2:
+	case *rule == "quorums" && s.leads() && members < len(s.Peers) && s.Quorum <= servers/2:
 		log.Printf("audit: has a quorum of %d while it leads %d servers, new ones included", s.Quorum, servers)
 	}
 }
