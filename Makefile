@@ -65,6 +65,7 @@ nightly: cross-models cross-examples fuzz mutants found exhaustive stories bench
 # Every bug in docs/bugs/bugs.yaml still reproduces, from its plan and natively. The native tests need Linux and strace.
 found:
 	.ci/found
+	$(GO) run ./cmd/seedbed run --plan realworld/etcd/revoked-lease-renewed.json | grep "^--- FAIL.*and renewed it"
 	@if command -v strace >/dev/null || [ "$$CI" = true ]; then \
 		set -x; $(GO) run ./tools/bugs native; \
 	else \

@@ -545,6 +545,20 @@
   page: etcd-raft.md#a-retried-readindex-confirms-unrelated-reads
   spec: etcdraft/server
 
+- name: etcd-index-before-data
+  project: etcd
+  title: the applied index is committed before its data
+  version: v3.5.2
+  known: https://github.com/etcd-io/etcd/commit/66c7aab4d3ac065468a10bb368aa363ca5fce57a
+  fixed_in: v3.5.3
+  page: etcd.md#the-applied-index-is-committed-before-its-data
+  spec: etcd/full
+  with: server/v3:v3.5.2
+  spec_first: no
+  evidence: the fault stall was added after sweeps had missed the bug
+  failure: 'logs are linearizable.*inconsistent offsets'
+  first_find: {seed: 1009, cpu_s: 4500, estimated: true}
+
 - name: etcd-defragment-reapplies
   project: etcd
   title: entries are applied twice after a defragmentation
@@ -859,7 +873,7 @@
   spec_first: no
   evidence: the fault stall was added, and its draws were tuned, after sweeps had missed the bug
   failure: 'cannot open the store: L\d: .*unknown to the objstorage provider'
-  first_find: {seed: 971}
+  first_find: {seed: 971, cpu_s: 660, estimated: true}
 
 - name: raft-wal-unreadable
   project: raft-wal
