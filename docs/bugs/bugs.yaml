@@ -10,7 +10,7 @@
 # failure     a regular expression for the plan's "--- FAIL" line
 # signature   one for the signature of a sweep's finding, if that differs
 # first_find  as printed by: go run ./tools/bugs measure NAME. Its sweep marks other seeds: blind, plain or 9fc9850;
-#             estimated marks a CPU time that was taken from a longer sweep
+#             estimated marks a CPU time that was derived from the mean cost of a seed, and exceeded one in which measure found nothing
 # native      a test below realworld, with the build tag bugs, that fails with "BUG:"
 #
 # realworld/etcdraft/found builds and sweeps the releases of etcd's Raft, and supplies their failure, first_find and clean.
@@ -36,7 +36,6 @@
   spec_first: yes
   evidence: spec in 6745abc6, cause in 50332355
   failure: 'strict serializable.*incompatible order'
-  first_find: {seed: 38, sweep: plain}
 
 - name: bbolt-killed-commit
   project: bbolt
@@ -59,7 +58,7 @@
   evidence: spec in a12da35f, cause in 03a2e3c8
   failure: 'panic: invalid page type'
   signature: 'no database is corrupted'
-  first_find: {seed: 30, sweep: plain}
+  first_find: {seed: 30, sweep: plain, cpu_s: 80.7, exceeded: true}
   native: {dir: engines/native, test: TestBoltFailedSync}
 
 - name: badger-failed-sync
@@ -83,7 +82,7 @@
   spec_first: yes
   evidence: spec in 47ed1c61, cause in b48cdfd6
   failure: 'file does not exist for table'
-  first_find: {seed: 20, sweep: 9fc9850}
+  first_find: {seed: 20, sweep: 9fc9850, cpu_s: 188.0, exceeded: true}
   native: {dir: engines/native, test: TestBadgerMissingTable}
 
 - name: rosedb-wal-torn-write
@@ -117,7 +116,7 @@
   spec_first: yes
   evidence: spec in 34a42fd0, cause from its findings
   failure: 'open checkpoint.*malformed manifest'
-  first_find: {seed: 110}
+  first_find: {seed: 110, cpu_s: 103.4}
   native: {dir: pebble/native, test: TestCheckpointAfterKilledOpen}
 
 - name: pebble-failed-open-panics
@@ -155,7 +154,7 @@
   evidence: spec in 34a42fd0, cause from its findings
   failure: 'transactions are strict serializable'
   signature: 'keys: linearizable'
-  first_find: {seed: 25}
+  first_find: {seed: 25, cpu_s: 28.8}
   native: {dir: pebble/native, test: TestMarkerLost}
 
 - name: raft-wal-sealed
@@ -191,6 +190,7 @@
   spec_first: yes
   evidence: found by seed 231 of the campaign on v2.15.4, with the client and faults of 38bfbeb0
   failure: 'clients are served.*consumer not found'
+  first_find: {cpu_s: 1280, estimated: true}
   native: {dir: nats/native, test: TestShutdownDuringRecovery}
 
 - name: nats-drained-queue
@@ -202,6 +202,7 @@
   spec_first: yes
   evidence: found by seed 200 of the campaign on v2.15.4, with the spec and server of 38bfbeb0
   failure: 'clients are served.*no response from stream'
+  first_find: {cpu_s: 1110, estimated: true}
   native: {dir: nats/native, test: TestDrainedQueue}
 
 - name: nats-no-leader
@@ -342,7 +343,7 @@
   spec_first: yes
   evidence: spec in a821d1d6, cause in d3447933
   failure: 'Dirty database version'
-  first_find: {seed: 43, sweep: 9fc9850}
+  first_find: {seed: 132, cpu_s: 196.3}
 
 - name: goleveldb-current-lost
   project: goleveldb
@@ -399,6 +400,7 @@
   spec_first: yes
   evidence: spec in 6e057ae9, cause in 03a2e3c8
   failure: 'invalid database'
+  first_find: {cpu_s: 396.6, exceeded: true}
   native: {dir: engines/native, test: TestBoltFirstStart}
 
 - name: read-alone
@@ -429,6 +431,7 @@
   spec_first: yes
   evidence: found with the invoices spec of 4f912c78, which rewind preserves; cause in e24f10b8
   failure: 'no record takes effect twice'
+  first_find: {cpu_s: 30.6, exceeded: true}
   native: {dir: kafka/native, test: TestCommitReportedAborted}
 
 - name: raft-follower-forgotten
@@ -465,7 +468,7 @@
   evidence: the spec disables the repair that hides the loss (8944aa9d)
   failure: 'the replicas did not converge'
   signature: 'divergence'
-  first_find: {seed: 20, sweep: plain}
+  first_find: {seed: 20, cpu_s: 3.4}
   native: {dir: memberlist/older/native, test: TestLostBroadcast}
 
 - name: pebble-manifest-lost
@@ -477,8 +480,19 @@
   spec_first: yes
   evidence: spec in 34a42fd0, cause from its findings
   failure: 'could not open manifest file'
-  first_find: {seed: 52}
+  first_find: {seed: 55, cpu_s: 63.4}
   native: {dir: pebble/native, test: TestMarkerWithoutManifest}
+
+- name: pebble-snapshot-loses-key
+  project: Pebble
+  title: a snapshot changes during a compaction
+  version: v2.1.7
+  known: https://github.com/cockroachdb/pebble/issues/6085
+  spec: pebble/seedbed
+  spec_first: yes
+  evidence: spec in 34a42fd0, cause from its finding
+  failure: 'a snapshot changed during a compaction'
+  first_find: {seed: 65, cpu_s: 44, estimated: true}
 
 - name: tidwall-wal-torn-write
   project: tidwall/wal
@@ -643,7 +657,7 @@
   clean: 1000† (v3.3.27)
   spec: engines/older/etcdwal
   failure: 'walpb: crc mismatch'
-  first_find: {seed: 1, sweep: plain}
+  first_find: {seed: 1, cpu_s: 1.8}
 
 - name: etcd-wal-torn-write
   project: etcd WAL
@@ -655,7 +669,7 @@
   clean: 1000† (v3.3.27)
   spec: engines/oldest/etcdwal
   failure: 'walpb: crc mismatch'
-  first_find: {seed: 5, sweep: plain}
+  first_find: {seed: 5, cpu_s: 9.7}
 
 - name: sarama-commit-order
   project: sarama
@@ -684,7 +698,7 @@
   spec_first: no
   evidence: the fault kafka_server_error was written for this bug
   failure: 'no offset is committed before its effect is durable'
-  first_find: {seed: 11, sweep: blind}
+  first_find: {seed: 25, cpu_s: 21.6}
 
 - name: goleveldb-manifest
   project: goleveldb
@@ -696,7 +710,7 @@
   clean: 1000†
   spec: engines/older/goleveldb
   failure: 'manifest corrupted'
-  first_find: {seed: 2, sweep: plain}
+  first_find: {seed: 2, cpu_s: 3.3}
 
 - name: raft-non-voter-campaigns
   project: hashicorp/raft
@@ -739,7 +753,7 @@
   spec: raftkv/older/disks
   failure: 'panic: log not found'
   signature: 'no server lacks an entry'
-  first_find: {seed: 17, sweep: plain}
+  first_find: {seed: 17, cpu_s: 11.2}
 
 - name: raft-pre-vote-leader
   project: hashicorp/raft
@@ -751,7 +765,7 @@
   clean: 3370
   spec: raftkv/prevote/disks
   failure: 'clients are served.*503 node is not the leader'
-  first_find: {seed: 37, sweep: plain}
+  first_find: {seed: 37, sweep: plain, cpu_s: 41.3, exceeded: true}
 
 - name: nats-stream-deleted
   project: NATS
@@ -762,7 +776,7 @@
   page: servers.md#nats-a-stream-is-deleted-after-a-power-failure
   spec: nats/older/seedbed
   failure: 'Detected orphaned stream'
-  first_find: {seed: 3, sweep: plain}
+  first_find: {seed: 3, cpu_s: 49.0}
 
 - name: nats-votes-twice
   project: NATS
@@ -774,7 +788,7 @@
   clean: 30†
   spec: nats/older/busy
   failure: 'a server votes once in a term'
-  first_find: {seed: 1, sweep: plain}
+  first_find: {seed: 1, cpu_s: 14.5}
 
 - name: nats-snapshot-corrupt
   project: NATS
@@ -786,7 +800,7 @@
   clean: 150† (v2.15.3)
   spec: nats/old/seedbed
   failure: 'Snapshot corrupt'
-  first_find: {seed: 11, sweep: 9fc9850}
+  first_find: {seed: 11, sweep: 9fc9850, cpu_s: 33.3, exceeded: true}
 
 - name: nats-replicas-differ
   project: NATS
@@ -800,7 +814,7 @@
   spec_first: no
   evidence: crashes were removed from the spec to reach this bug (92ccdf78)
   failure: 'both .* are at [0-9]+ of'
-  first_find: {seed: 16, sweep: plain}
+  first_find: {seed: 6, cpu_s: 66.0}
 
 - name: nats-quorum-grows-late
   project: NATS
@@ -885,4 +899,4 @@
   clean: 100†
   spec: engines/older/raftwal
   failure: 'sealed segment has no index block'
-  first_find: {seed: 1, sweep: plain}
+  first_find: {seed: 1, cpu_s: 1.6}

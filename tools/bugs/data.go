@@ -39,6 +39,7 @@ type firstFind struct {
 	Seed       int
 	CPUSeconds float64 `yaml:"cpu_s"`
 	Estimated  bool
+	Exceeded   bool   // the default sweep needs more than CPUSeconds
 	Sweep      string // a key of sweepMarks
 }
 

@@ -88,10 +88,13 @@ func (b bug) formatCells() []string {
 	if b.FirstFind.Seed > 0 {
 		seed = strconv.Itoa(b.FirstFind.Seed) + sweepMarks[b.FirstFind.Sweep]
 	}
-	if b.FirstFind.Estimated {
-		cpu = fmt.Sprintf("≈ %.0f", b.FirstFind.CPUSeconds)
-	} else if b.FirstFind.CPUSeconds > 0 {
-		cpu = fmt.Sprintf("%.1f", b.FirstFind.CPUSeconds)
+	switch f := b.FirstFind; {
+	case f.Exceeded:
+		cpu = fmt.Sprintf("> %d", int(f.CPUSeconds))
+	case f.Estimated:
+		cpu = fmt.Sprintf("≈ %.0f", f.CPUSeconds)
+	case f.CPUSeconds > 0:
+		cpu = fmt.Sprintf("%.1f", f.CPUSeconds)
 	}
 	return []string{
 		b.Project, title, b.Version, status, "[" + b.Spec + "](../../" + spec + ")", cmp.Or(b.SpecFirst, unknown),
