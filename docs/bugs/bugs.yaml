@@ -9,7 +9,7 @@
 # spec_first  yes or no, with its evidence
 # failure     a regular expression for the plan's "--- FAIL" line
 # signature   one for the signature of a sweep's finding, if that differs
-# first_find  as printed by: go run ./tools/bugs measure NAME. Its sweep marks other seeds: blind, plain or 9fc9850;
+# first_find  as printed by: go run ./tools/bugs measure NAME. Its sweep marks other seeds: plain or 9fc9850;
 #             estimated marks a CPU time that was derived from the mean cost of a seed, and exceeded one in which measure found nothing
 # native      a test below realworld, with the build tag bugs, that fails with "BUG:"
 #
@@ -443,7 +443,7 @@
   spec_first: no
   evidence: the spec omits crashes, which clear the stall (a12da35f)
   failure: 'clients are served.*503 node is not the leader'
-  first_find: {seed: 114, sweep: plain}
+  first_find: {seed: 114, cpu_s: 42.1}
 
 - name: raft-snapshot-ignored
   project: hashicorp/raft

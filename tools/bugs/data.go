@@ -46,7 +46,7 @@ type firstFind struct {
 type nativeTest struct{ Dir, Test string }
 
 // sweepMarks are the table's footnotes for seeds that a default sweep does not reproduce.
-var sweepMarks = map[string]string{"": "", "blind": "°", "plain": "‡", "9fc9850": "†"}
+var sweepMarks = map[string]string{"": "", "plain": "‡", "9fc9850": "†"}
 
 // isEtcdRaft reports whether the bug's scenario is compiled into realworld/etcdraft, and so is not a cluster spec.
 func (b bug) isEtcdRaft() bool { return strings.HasPrefix(b.Spec, "etcdraft/") }
