@@ -114,7 +114,7 @@ func (b bug) validate() error {
 	case b.SpecFirst != "" && b.Evidence == "":
 		return errors.New("spec_first requires evidence")
 	case !isKnownSweep:
-		return errors.New("first_find.sweep must be blind, plain or 9fc9850; omit it for a default sweep")
+		return errors.New("first_find.sweep must be plain or 9fc9850; omit it for a default sweep")
 	}
 	_, err := regexp.Compile(b.Failure)
 	return err
