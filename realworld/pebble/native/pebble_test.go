@@ -28,7 +28,7 @@ func TestCheckpointAfterKilledOpen(t *testing.T) {
 	createDatabase(t, vfs.Default, dir)
 	fs := observeOperations(vfs.Default, func(operation string) {
 		if strings.HasPrefix(operation, "create") && strings.HasSuffix(operation, ".log") {
-			check(t, os.CopyFS(killedDir, os.DirFS(dir))) // the files that a kill would leave now
+			check(t, copyDatabase(killedDir, dir)) // the files that a kill would leave now
 		}
 	})
 	check(t, openDatabase(t, fs, dir).Close())
@@ -43,6 +43,16 @@ func TestCheckpointAfterKilledOpen(t *testing.T) {
 		t.Fatalf("BUG: Checkpoint returned nil, but Open returns: %v", err)
 	}
 	check(t, checkpoint.Close())
+}
+
+// copyDatabase starts over if Pebble deletes an obsolete file in the background meanwhile.
+func copyDatabase(to, from string) (err error) {
+	for range 10 {
+		if err = errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(from))); !errors.Is(err, os.ErrNotExist) {
+			break
+		}
+	}
+	return err
 }
 
 // The crashes are those of Pebble's own test file system, which keeps a random subset of unsynced directory entries.
