@@ -10,6 +10,8 @@ settings:
   # A release that breaks one of these rules does so in most runs, which would hide its other bugs. So a run audits at most one.
   rule: [none, votes, commits, quorums]
 ready: {log: Server is ready}
+# A sweep reports a role or one_node rule that never matches, but cannot tell that a forbidden line has been reworded.
+# In a new release, check that server/raft.go still logs "Snapshot corrupt", "Decreasing our clustersize" and "Received a voteResponse".
 output:
   - {match: Self is new JetStream cluster metadata leader, role: controller, never: nobody leads without a majority, excuse: majority}
   - {match: new stream leader for, role: leader}
@@ -25,7 +27,10 @@ output:
   - {match: '^audit: commits up to inherited', never: a leader commits only by entries of its own term}
   - {match: '^audit: has a quorum of', never: a quorum is a majority}
   # Other steps may be larger, because a new group begins with an estimate of its size.
-  - {match: '^Decreasing our clustersize: [3-9] -> 1 ', never: a group shrinks by one member at a time}
+  - {match: '^Decreasing our clustersize: [3-9] -> 1 \[[^_]', never: a group shrinks by one member at a time}
+  # While the cluster forms, a follower may learn of its own addition first. It then counts only itself, but does not campaign.
+  # A replay of the metadata log is excused only if a packet arrives first; the audit of the quorum then reports it.
+  - {match: '^Decreasing our clustersize: [3-9] -> 1 \[_meta_', never: a group shrinks by one member at a time, excuse: majority}
 operators:
   join: {client: true, effect: join}
   remove: {client: true, effect: remove}
