@@ -876,6 +876,105 @@
   failure: 'a group shrinks by one member at a time'
   first_find: {seed: 40, cpu_s: 172, estimated: true}
 
+- name: nats-update-drops-stream
+  project: NATS
+  title: a restart loses a stream that was updated
+  version: v2.12.1
+  known: https://github.com/nats-io/nats-server/commit/bb161ea175204b50167be9d371acf7f33aecfc2a
+  fixed_in: v2.12.3
+  page: servers.md#nats-a-restart-loses-a-stream-that-was-updated
+  spec: nats/full
+  with: nats-server/v2:v2.12.1
+  spec_first: yes
+  evidence: found with the spec of eeca634b, and traced afterwards
+  failure: 'clients are served.*no response from stream'
+  first_find: {seed: 20, cpu_s: 92, estimated: true}
+
+- name: nats-no-direct-reads
+  project: NATS
+  title: a replica never answers direct reads
+  version: v2.12.1
+  known: https://github.com/nats-io/nats-server/commit/59c390fcbe1fe0b654966a1249ab24ac6f500a52
+  fixed_in: v2.14.6
+  page: servers.md#nats-a-replica-never-answers-direct-reads
+  spec: nats/full
+  with: nats-server/v2:v2.12.1
+  spec_first: yes
+  evidence: found with the spec of eeca634b, and traced afterwards
+  failure: 'logs deliver each record.*finds nothing from offset 0'
+  first_find: {seed: 24, cpu_s: 110, estimated: true}
+
+- name: nats-group-name-reused
+  project: NATS
+  title: a rescaled stream reuses its Raft group's name
+  version: v2.12.4
+  known: https://github.com/nats-io/nats-server/pull/7774
+  fixed_in: v2.14.0
+  page: servers.md#nats-a-rescaled-stream-reuses-its-raft-groups-name
+  spec: nats/full
+  with: nats-server/v2:v2.12.4
+  spec_first: no
+  evidence: the client already avoided this reuse for the groups of consumers
+  failure: 'logs deliver each record.*lost write'
+  signature: 'one leader per term'
+  first_find: {seed: 10, cpu_s: 69, estimated: true}
+
+- name: nats-removed-leader-stays
+  project: NATS
+  title: streams keep a removed metadata leader as a replica
+  version: v2.12.4
+  known: https://github.com/nats-io/nats-server/pull/8443
+  fixed_in: v2.15.0
+  page: servers.md#nats-streams-keep-a-removed-metadata-leader-as-a-replica
+  spec: nats/full
+  with: nats-server/v2:v2.12.4
+  spec_first: yes
+  evidence: found with the spec of eeca634b, and traced afterwards
+  failure: 'membership changes complete.*lags or is offline'
+  first_find: {seed: 29, cpu_s: 200, estimated: true}
+
+- name: nats-follower-quorum
+  project: NATS
+  title: a follower counts a new server with the old quorum
+  version: v2.12.4
+  known: https://github.com/nats-io/nats-server/pull/8332
+  fixed_in: v2.12.12
+  page: servers.md#nats-a-follower-counts-a-new-server-with-the-old-quorum
+  spec: nats/full
+  with: nats-server/v2:v2.12.4
+  spec_first: no
+  evidence: the check was written for the same bug in leaders
+  failure: 'new ones included'
+  first_find: {seed: 44, cpu_s: 304, estimated: true}
+
+- name: nats-last-replica-idle
+  project: NATS
+  title: a stream that is scaled down to a follower accepts no messages
+  version: v2.12.4
+  known: https://github.com/nats-io/nats-server/pull/8003
+  fixed_in: v2.12.7
+  page: servers.md#nats-a-stream-that-is-scaled-down-to-a-follower-accepts-no-messages
+  spec: nats/full
+  with: nats-server/v2:v2.12.4
+  spec_first: yes
+  evidence: found with the spec of eeca634b, and traced afterwards
+  failure: 'clients are served.*no response from stream'
+  first_find: {seed: 55, cpu_s: 380, estimated: true}
+
+- name: nats-scaling-bypasses-raft
+  project: NATS
+  title: scaling a stream discards committed entries
+  version: v2.12.4
+  known: https://github.com/nats-io/nats-server/pull/8432
+  fixed_in: v2.15.0
+  page: servers.md#nats-scaling-a-stream-discards-committed-entries
+  spec: nats/full
+  with: nats-server/v2:v2.12.4
+  spec_first: yes
+  evidence: found with the spec of eeca634b, and traced afterwards
+  failure: 'one entry is committed at each index|one leader per term|lost write'
+  first_find: {seed: 51, cpu_s: 352, estimated: true}
+
 - name: pebble-directory-sync
   project: Pebble
   title: a directory sync returns while another still runs (not on ext4)
