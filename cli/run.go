@@ -226,8 +226,15 @@ func (r *runner) run() error {
 			return err
 		}
 	}
+	r.warnOfMissedEvents(r.result.Missed)
 	r.escalateForVerdict()
 	return nil
+}
+
+func (r *runner) warnOfMissedEvents(missed []nemesis.MissedEvent) {
+	for _, m := range missed {
+		fmt.Fprintf(r.stderr, "%s: warning: %s: %s\n", r.name, cmp.Or(r.file, r.source), m)
+	}
 }
 
 func (r *runner) escalateForVerdict() {

@@ -135,6 +135,7 @@ func (v *verifier) run(o verify.Options) (err error) {
 		return err
 	}
 	v.interrupted = ctx.Err() != nil
+	v.warnOfMissedEvents(v.report.Missed)
 	switch r := v.report; {
 	case r.Example != nil && (v.record || v.out != "") && !v.interrupted:
 		return v.save()

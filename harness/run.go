@@ -91,6 +91,8 @@ type Result struct {
 	Stopped  bool // by Options.UntilStep: the verdict is of what was seen so far
 	// Err is set if the run was aborted because the scenario is misconfigured; see Run.Abort. The verdict is then Unknown.
 	Err error
+	// Missed lists the plan's named events that triggered no fault, so that the pass may be vacuous. Only complete, valid runs have any.
+	Missed []nemesis.MissedEvent
 
 	maxSteps  uint64        // as in Options
 	setupTime time.Duration // see Run.SetupTime
@@ -152,6 +154,9 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 	r.coverOps()
 	res := r.buildResult(stopped)
 	res.maxSteps = o.MaxSteps
+	if res.Verdict == checkers.Valid && !stopped {
+		res.Missed = r.events.Missed()
+	}
 	return res
 }
 

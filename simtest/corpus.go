@@ -42,6 +42,9 @@ func replay(t *testing.T, s *harness.Scenario, dir string, what choice) {
 	plans(t, s, dir, func(file string, plan nemesis.Plan) {
 		what := what
 		if r := s.Watched(plan, harness.Options{}, watchdog); r.Expected {
+			for _, missed := range r.Missed {
+				t.Logf("warning: %s: %s", file, missed)
+			}
 			other := findFailingSchedule(t, s, file, plan, what)
 			if other == nil {
 				return

@@ -56,6 +56,8 @@ type Report struct {
 	OwnFails bool            // the plan's own schedule has the failure
 	Example  *harness.Result // a run with the failure: the plan's own, or else preferably one with unmoved faults; may be nil
 	Others   []Other         // in order of first occurrence
+	// Missed lists the named events that triggered no fault in any schedule. It is empty if a schedule failed.
+	Missed []nemesis.MissedEvent
 
 	cutShort int // schedules that ended in another failure, and so had no chance to show this one
 }
@@ -85,7 +87,7 @@ func Run(ctx context.Context, s *harness.Scenario, p nemesis.Plan, o Options) (*
 			return nil, res.Err
 		}
 	}
-	r := &Report{Before: p.Baseline, Now: selectFailure(p.Baseline, o.Match, results)}
+	r := &Report{Before: p.Baseline, Now: selectFailure(p.Baseline, o.Match, results), Missed: findAlwaysMissed(results)}
 	if r.Now.Property != r.Before.Property || r.Before.Symptom != "" && !sameSymptom(r.Now.Symptom, r.Before.Symptom) {
 		r.Before = nemesis.Baseline{}
 	}
@@ -139,6 +141,16 @@ func runAll(ctx context.Context, n int, o Options, run func(i int) harness.Resul
 	}
 	group.Wait()
 	return results[:done]
+}
+
+func findAlwaysMissed(results []*harness.Result) []nemesis.MissedEvent {
+	missed := slices.Clone(results[0].Missed)
+	for _, r := range results[1:] {
+		missed = slices.DeleteFunc(missed, func(m nemesis.MissedEvent) bool {
+			return !slices.ContainsFunc(r.Missed, func(o nemesis.MissedEvent) bool { return o.Event == m.Event })
+		})
+	}
+	return missed
 }
 
 // selectFailure returns the property and symptom to verify. Without a recorded failure, it is the first that occurs.
