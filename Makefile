@@ -1,5 +1,5 @@
-# Every target needs only Go, except race (a C compiler), cross (that and qemu-user), found (strace) and accept (npm). A check
-# whose tool is missing is skipped with a message; with CI=true in the environment it fails instead.
+# Every target needs only Go, except race (a C compiler), cross (that and qemu-user), found (strace), accept (npm) and archive
+# (GoReleaser). A check whose tool is missing is skipped with a message; with CI=true in the environment it fails instead.
 
 SHELL    := bash
 GO       ?= go
@@ -7,7 +7,7 @@ FUZZTIME ?= 10s
 SEEDS    ?= 1-10000
 
 .PHONY: test long compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld \
-	reach accept shots examples workflows nightly cross-examples found exhaustive stories benchmarks-run
+	reach accept shots examples workflows nightly cross-examples found exhaustive stories benchmarks-run archive follow-archive
 
 # The longest tests: those with very large inputs,
 longest := AMillionOperations MillionSteps LongRunsAreServedByParts StepsOfLargeClustersCostNoMore LongPartitions TwentyClients FortyClients \
@@ -54,6 +54,13 @@ lint:
 	else \
 		echo "SKIPPED: lint needs commit $$released, and this clone has no history; git fetch --unshallow brings it"; \
 	fi
+
+# archive builds the release archives in dist/release. follow-archive follows the README and the tutorials in this platform's archive.
+archive:
+	goreleaser release --snapshot --clean
+follow-archive:
+	CGO_ENABLED=0 $(GO) test -count=1 -v -timeout 40m ./internal/docs -run '^TestReleaseArchive$$' \
+		-archive "$(CURDIR)"/dist/release/seedbed_*_$$($(GO) env GOOS)_$$($(GO) env GOARCH).tar.gz
 
 # The GitHub workflows.
 workflows:

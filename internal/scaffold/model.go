@@ -127,16 +127,28 @@ func locateSeedbed(info *debug.BuildInfo, checkout string) (version, replacement
 	case checkout != "":
 		return "v0.0.0", checkout, nil
 	}
-	return "", "", fmt.Errorf("this binary is not a released version of seedbed, and its source is not where it was built; "+
+	return "", "", fmt.Errorf("this binary is not a released version of seedbed, and has been separated from its source; "+
 		"in a module, run \"go mod edit -replace %s=CHECKOUT\", then init again", seedbedModule)
 }
 
-// findCheckout returns the directory that this binary was built from, or "" if it is gone or -trimpath has hidden it.
+// findCheckout returns the directory with this binary's source, or "" if there is none.
 func findCheckout() string {
 	_, file, _, _ := runtime.Caller(0)
-	root := filepath.Join(file, "..", "..", "..")
-	if _, err := os.Stat(filepath.Join(root, "go.mod")); err != nil || !filepath.IsAbs(root) {
-		return ""
-	}
-	return root
+	executable, _ := os.Executable()
+	return chooseCheckout(file, executable)
 }
+
+// chooseCheckout prefers the tree in which this file was compiled. In a release archive -trimpath has hidden that, but the source
+// surrounds the executable's directory.
+func chooseCheckout(thisFile, executable string) string {
+	executable, _ = filepath.EvalSymlinks(executable) // macOS reports the link
+	for _, root := range []string{filepath.Join(thisFile, "..", "..", ".."), filepath.Join(executable, "..", "..")} {
+		goMod, _ := os.ReadFile(filepath.Join(root, "go.mod"))
+		if filepath.IsAbs(root) && seedbedDirective.Match(goMod) {
+			return root
+		}
+	}
+	return ""
+}
+
+var seedbedDirective = regexp.MustCompile(`(?m)^module ` + regexp.QuoteMeta(seedbedModule) + `\s`)

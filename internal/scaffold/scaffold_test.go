@@ -149,3 +149,19 @@ func TestLocateSeedbed(t *testing.T) {
 		assert.Equal(t, c.want == " ", err != nil, "%v", err)
 	}
 }
+
+func TestABinaryFindsTheSourceOfItsArchive(t *testing.T) {
+	const trimmed = seedbedModule + "/internal/scaffold/model.go"
+	root, err := filepath.EvalSymlinks(writeModule(t, nil))
+	require.NoError(t, err)
+	executable, link := filepath.Join(root, "bin", "seedbed"), filepath.Join(t.TempDir(), "seedbed")
+	require.NoError(t, os.Mkdir(filepath.Dir(executable), 0o777))
+	require.NoError(t, os.WriteFile(executable, nil, 0o777))
+	require.NoError(t, os.Symlink(executable, link))
+	assert.Empty(t, chooseCheckout(trimmed, executable), "the bin directory of another module")
+
+	require.NoError(t, os.WriteFile(filepath.Join(root, "go.mod"), []byte("module "+seedbedModule+"\r\n"), 0o666))
+	assert.Equal(t, root, chooseCheckout(trimmed, executable))
+	assert.Equal(t, root, chooseCheckout(trimmed, link))
+	assert.Empty(t, chooseCheckout(trimmed, ""))
+}
