@@ -45,7 +45,9 @@ func (ev *Events) findClosestName(wanted Trigger) (closest string) {
 		if wanted.matches(t.name) {
 			return wanted.Event
 		}
-		if n := countSharedEnds(wanted.Event, t.name); n > longest && strings.HasPrefix(t.name, category+" ") {
+		n := countSharedEnds(wanted.Event, t.name)
+		closer := n > longest || n == longest && len(t.name) < len(closest)
+		if closer && strings.HasPrefix(t.name, category+" ") {
 			closest, longest = t.name, n
 		}
 	}

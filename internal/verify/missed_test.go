@@ -15,7 +15,7 @@ import (
 
 func TestEventsThatTriggerNoFaultAreReported(t *testing.T) {
 	s := planted(func(_ *sim.Proc, r *harness.Run, _ int) bool {
-		for _, name := range []string{"lock store.Get", "lock store.Put", "lock lease.Renew"} {
+		for _, name := range []string{"lock store.Get", "lock store.PutAll", "lock store.Put", "lock lease.Renew"} {
 			r.ReportEvent(1, name)
 		}
 		if r.Plan.Seed != 1 {
@@ -34,6 +34,7 @@ func TestEventsThatTriggerNoFaultAreReported(t *testing.T) {
 		"in other schedules": {triggers{{Event: "lock store.Compact"}}, ""},
 		"random":             {triggers{{Event: "rename", Pick: 7}, {Event: nemesis.AnyEvent, Skip: never}}, ""},
 		"misspelt":           {triggers{{Event: "lock stroe.Put"}}, `it never occurred; the closest is "lock store.Put"$`},
+		"misspelt end":       {triggers{{Event: "lock store.Ptu"}}, `the closest is "lock store.Put"$`},
 		"absent twice":       {triggers{{Event: "log store.Put"}, {Event: "log store.Put"}}, `"log store.Put": it never occurred$`},
 		"skipped":            {triggers{{Event: "lock", Skip: never}}, `it occurred, but never while one was due`},
 	} {
