@@ -17,8 +17,8 @@ output:
   - {match: new stream leader for, role: leader}
   - {match: Snapshot corrupt, never: snapshots outlast crashes}
   # A term, a voter and a group: a candidate has its own vote when it asks for others, and prints those that it gets.
-  # Candidates without a log are left out, since a removed server deletes its state and begins again at term 1.
-  - match: '^(?:Sending out voteRequest .term:(\d+) lastTerm:[1-9].*candidate:(\w+)|Received a voteResponse ..term:(\d+) peer:(\w+) granted:true).* (\S+)$'
+  # Candidates and voters without a log are left out, since a removed server deletes its state and begins again at term 1.
+  - match: '^(?:Sending out voteRequest .term:(\d+) lastTerm:[1-9].*candidate:(\w+)|Received a voteResponse ..term:(\d+) peer:(\w+) granted:true(?: empty:false|\})).* (\S+)$'
     one_node: a server votes once in a term
   - {match: '^audit: leads term (.*)', one_node: one leader per term}
   # Groups with memory storage, such as C-R1M-…, lose their log when all their members restart.
