@@ -14,7 +14,7 @@ builds:
     main: ./cmd/seedbed
     binary: bin/seedbed
     env: [CGO_ENABLED=0]
-    flags: [-trimpath]
+    flags: [-trimpath, -buildvcs=true] # even if GOFLAGS disables it
     ldflags: [-w] # no debug data; the version comes from the build information
     goos: [linux, darwin]
     goarch: [amd64, arm64]
