@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -63,7 +64,7 @@ func outsideModule(t *testing.T, dir string) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666))
 	}
 	write("go.mod", "module example.com/outside\n\ngo 1.26.0\n\nrequire github.com/seedbed-sim/seedbed v0.0.0\n\n"+
-		"replace github.com/seedbed-sim/seedbed => "+root+"\n\nrequire ("+needs)
+		"replace github.com/seedbed-sim/seedbed => "+strconv.Quote(root)+"\n\nrequire ("+needs)
 	sums, err := os.ReadFile(filepath.Join(root, "go.sum"))
 	require.NoError(t, err)
 	write("go.sum", string(sums))

@@ -99,8 +99,8 @@ func (tr *trial) run(t testing.TB, d time.Duration) []string {
 
 func TestAProgramReachesNothingOfTheMachine(t *testing.T) {
 	t.Setenv("SEEDBED_SECRET", "of the machine")
-	outside, err := filepath.Abs("guest_test.go")
-	require.NoError(t, err)
+	outside := filepath.Join(t.TempDir(), "secret") // the checkout's path may have spaces, which separate the probe's commands
+	require.NoError(t, os.WriteFile(outside, []byte("of the machine"), 0o666))
 	tr := try(t, 1, guest.Options{Env: []string{"A=b"}}, "env time host read="+outside+" read=/proc/self/environ list=/ dial=127.0.0.1:22 dial=192.0.2.1:80 forever")
 	assert.Equal(t, []string{
 		"[A=b] probe",

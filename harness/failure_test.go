@@ -55,7 +55,7 @@ func failureText(t *testing.T, f *harness.Failure) string {
 
 // places and addresses are what differs in stacks from machine to machine.
 var (
-	places    = regexp.MustCompile(`/\S+/([^/\s]+\.go):\d+( \+0x[0-9a-f]+)?`)
+	places    = regexp.MustCompile(`/\S[^\n:]*/([^/\s]+\.go):\d+( \+0x[0-9a-f]+)?`)
 	addresses = regexp.MustCompile(`\([^()\s]*0x[0-9a-f][^()]*\)`)
 )
 

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -47,7 +48,7 @@ func newOutside(t *testing.T) *outside {
 	require.NoError(t, err)
 	for name, text := range map[string]string{
 		"go.mod": "module example.com/module\n\ngo 1.26.0\n\nrequire github.com/seedbed-sim/seedbed v0.0.0\n\n" +
-			"replace github.com/seedbed-sim/seedbed => " + root + "\n\nrequire (" + needs,
+			"replace github.com/seedbed-sim/seedbed => " + strconv.Quote(root) + "\n\nrequire (" + needs,
 		"go.sum": string(sums),
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(o.dir, name), []byte(text), 0o666))

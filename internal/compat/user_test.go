@@ -35,7 +35,7 @@ func newUser(t *testing.T) *user {
 	require.NoError(t, err)
 	_, needs, _ := bytes.Cut(mod, []byte("\ngo "))
 	u.write("go.mod", fmt.Appendf(nil, "module example.com/lamp\n\ngo %s\nrequire github.com/seedbed-sim/seedbed v0.0.0\n"+
-		"replace github.com/seedbed-sim/seedbed => %s\n", needs, root))
+		"replace github.com/seedbed-sim/seedbed => %q\n", needs, root))
 	sums, err := os.ReadFile(filepath.Join(root, "go.sum"))
 	require.NoError(t, err)
 	u.write("go.sum", sums)

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -212,7 +213,7 @@ func module(t *testing.T, dir, doc string) {
 	require.NoError(t, err)
 	_, needs, _ := strings.Cut(read(t, "go.mod"), "\nrequire (")
 	files["go.mod"] = "module example.com/mine\n\ngo 1.26.0\n\nrequire github.com/seedbed-sim/seedbed v0.0.0\n\n" +
-		"replace github.com/seedbed-sim/seedbed => " + abs + "\n\nrequire (" + needs
+		"replace github.com/seedbed-sim/seedbed => " + strconv.Quote(abs) + "\n\nrequire (" + needs
 	files["go.sum"] = read(t, "go.sum")
 	for name, text := range files {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666))
