@@ -237,7 +237,7 @@ func TestConfirmUnsteadyWrite(t *testing.T) {
 type writer string
 
 func (w writer) Start(env sim.Env)                        { env.SetTimer(passTimer, time.Second) }
-func (w writer) Timeout(env sim.Env, _ sim.Timer)         { env.Disk().Open("file").Append([]byte(w)) }
+func (w writer) Timeout(env sim.Env, _ sim.Timer)         { _ = env.Disk().Open("file").Append([]byte(w)) }
 func (w writer) Receive(sim.Env, sim.NodeID, sim.Message) {}
 
 // Clients have one name, whoever writes it: a model, its facts, or a checker.
