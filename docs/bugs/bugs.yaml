@@ -128,7 +128,7 @@
   evidence: a sweep of pebble/seedbed listed the panic as allowed, and this stricter spec came afterwards
   failure: 'element has outstanding references'
   signature: 'panic in genericcache'
-  first_find: {seed: 24, cpu_s: 18, estimated: true}
+  first_find: {seed: 24, cpu_s: 31.8}
   native: {dir: pebble/native, test: TestFailedOpenPanics}
 
 - name: pebble-blob-abort
@@ -141,7 +141,7 @@
   evidence: a sweep of pebble/seedbed listed the panic as allowed, and this stricter spec came afterwards
   failure: 'no program panics.*nil pointer dereference'
   signature: 'fileBufferedWritable..Abort'
-  first_find: {seed: 19, cpu_s: 14, estimated: true}
+  first_find: {seed: 19, cpu_s: 21.5}
   native: {dir: pebble/native, test: TestBlobWriterPanics}
 
 - name: pebble-marker-lost
@@ -225,7 +225,7 @@
   spec_first: no
   evidence: the spec was written after reading the package
   failure: 'keys: linearizable.*returned absent'
-  first_find: {seed: 62, cpu_s: 23, estimated: true}
+  first_find: {seed: 62, cpu_s: 30.1}
   native: {dir: prometheus/native, test: TestRepairLosesSegment}
 
 - name: prometheus-repair-leaves-gap
@@ -237,7 +237,7 @@
   spec_first: no
   evidence: the spec was written after reading the package
   failure: 'segments are not sequential'
-  first_find: {seed: 25, cpu_s: 9, estimated: true}
+  first_find: {seed: 25, cpu_s: 16.0}
   native: {dir: prometheus/native, test: TestRepairLeavesGap}
 
 - name: prometheus-checkpoint-failed-sync
@@ -249,7 +249,7 @@
   spec_first: no
   evidence: the spec was written after reading the package
   failure: 'read checkpoint: corruption'
-  first_find: {seed: 15, cpu_s: 6, estimated: true}
+  first_find: {seed: 15, cpu_s: 10.3}
   native: {dir: prometheus/native, test: TestCheckpointIgnoresFailedSync}
 
 - name: prometheus-torn-record
@@ -284,7 +284,7 @@
   spec_first: yes
   evidence: spec in f4a5f768, cause in the next commit
   failure: 'clients are served.*connection refused'
-  first_find: {seed: 54, cpu_s: 13, estimated: true}
+  first_find: {seed: 54, cpu_s: 19.1}
   native: {dir: nsq/native, test: TestExitHangs}
 
 - name: nsq-duplicate-stalls
@@ -492,7 +492,7 @@
   spec_first: yes
   evidence: spec in 34a42fd0, cause from its finding
   failure: 'a snapshot changed during a compaction'
-  first_find: {seed: 65, cpu_s: 44, estimated: true}
+  first_find: {seed: 65, cpu_s: 64.5}
 
 - name: tidwall-wal-torn-write
   project: tidwall/wal
