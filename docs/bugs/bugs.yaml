@@ -986,7 +986,7 @@
   spec_first: no
   evidence: the fault stall was added, and its draws were tuned, after sweeps had missed the bug
   failure: 'cannot open the store: L\d: .*unknown to the objstorage provider'
-  first_find: {seed: 971, cpu_s: 660, estimated: true}
+  first_find: {seed: 392, cpu_s: 233.2}
 
 - name: raft-wal-unreadable
   project: raft-wal
