@@ -255,9 +255,9 @@ func (u *unsynced) whyNamesUnsynced(parts []change) string {
 	}
 	switch {
 	case slices.ContainsFunc(u.failed, covers):
-		return fileop.SyncFailed
+		return fileop.EntrySyncFailed
 	case slices.ContainsFunc(u.syncing, covers):
-		return fileop.SyncUnfinished
+		return fileop.EntrySyncUnfinished
 	}
 	return fileop.DirectoryUnsynced // the file itself may have been synced: on ext4, fdatasync need not commit a rename
 }

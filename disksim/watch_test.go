@@ -120,6 +120,14 @@ func TestATemporaryFileIsNoLoss(t *testing.T) {
 	}, r.losses)
 }
 
+func TestALostNameBlamesTheSyncOfItsEntry(t *testing.T) {
+	r := newWatchedRig(1, true)
+	r.startSync(r.create(t, "new"))
+	r.disk.NextCrash(LoseAll)
+	r.disk.Crash(math.MaxUint64)
+	assert.Equal(t, []fileop.Event{{Lost: true, Op: fileop.Create, Path: "new", Why: fileop.EntrySyncUnfinished}}, r.losses)
+}
+
 func TestALossTellsWhatBecameOfItsSync(t *testing.T) {
 	for _, why := range []string{fileop.SyncUnfinished, fileop.SyncFailed} {
 		r := newWatchedRig(1, true)

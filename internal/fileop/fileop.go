@@ -28,11 +28,13 @@ const (
 
 // Reasons why an operation was not durable at a crash.
 const (
-	NeverSynced       = "never synced"
-	DirectoryUnsynced = "its directory was not synced"
-	SyncUnfinished    = "its sync had not finished"
-	SyncFailed        = "its sync had failed"
-	SyncIgnored       = "the disk ignores syncs"
+	NeverSynced         = "never synced"
+	DirectoryUnsynced   = "its directory was not synced"
+	SyncUnfinished      = "its sync had not finished"
+	SyncFailed          = "its sync had failed"
+	EntrySyncUnfinished = "the sync of its directory entry had not finished"
+	EntrySyncFailed     = "the sync of its directory entry had failed"
+	SyncIgnored         = "the disk ignores syncs"
 )
 
 // Event is a file operation or, if Lost is set, its loss in a crash. A crash reports all lost writes of a file as one event.

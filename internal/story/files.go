@@ -198,7 +198,8 @@ func (r *run) rankLosses(losses []*entry, isNamed func(e *entry) bool) []*entry 
 	lost, ranks := map[fileop.Event]bool{}, map[*entry][2]int{}
 	for _, e := range losses {
 		lost[fileop.Event{Op: e.File.Op, Path: e.File.Path}] = true
-		class := slices.Index([]bool{isNamed(e), e.File.Why == fileop.SyncFailed, !r.restoresData(e), true}, true)
+		syncFailed := e.File.Why == fileop.SyncFailed || e.File.Why == fileop.EntrySyncFailed
+		class := slices.Index([]bool{isNamed(e), syncFailed, !r.restoresData(e), true}, true)
 		ranks[e] = [2]int{class, -r.findLastChange(e)}
 	}
 	losses = slices.DeleteFunc(slices.Clone(losses), func(e *entry) bool {
