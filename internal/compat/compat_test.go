@@ -20,16 +20,22 @@ import (
 var source = flag.String("source", "../..", "the `directory` of the version that is checked")
 
 // releases are the released commits. Each has a directory in testdata.
-var releases = []string{"6bf9dcc", "9fc9850"}
+var releases = []string{"6bf9dcc", "9fc9850", "23264b7"}
 
-// TestAPI compiles, for each release, a file that uses every exported name with its types. The files are kept as text, byte
-// for byte, since gofmt would change them.
+// TestAPI compiles, for each module of each release, a file that uses every exported name with its types. The files are kept
+// as text, byte for byte, since gofmt would change them.
 func TestAPI(t *testing.T) {
 	user := newUser(t)
 	for _, release := range releases {
-		api, err := os.ReadFile(filepath.Join("testdata", release, "api.txt"))
+		files, err := filepath.Glob(filepath.Join("testdata", release, "*.txt"))
 		require.NoError(t, err)
-		user.write("api/"+release+"/api.go", api)
+		require.NotEmpty(t, files, release)
+		for _, file := range files {
+			api, err := os.ReadFile(file)
+			require.NoError(t, err)
+			module := strings.TrimSuffix(filepath.Base(file), ".txt")
+			user.write(filepath.Join("api", release, module, "api.go"), api)
+		}
 	}
 	user.command("go", "list", "-export", "./api/...") // compiles without linking
 }

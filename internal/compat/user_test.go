@@ -34,8 +34,13 @@ func newUser(t *testing.T) *user {
 	mod, err := os.ReadFile(filepath.Join(root, "go.mod"))
 	require.NoError(t, err)
 	_, needs, _ := bytes.Cut(mod, []byte("\ngo "))
-	u.write("go.mod", fmt.Appendf(nil, "module example.com/lamp\n\ngo %s\nrequire github.com/seedbed-sim/seedbed v0.0.0\n"+
-		"replace github.com/seedbed-sim/seedbed => %q\n", needs, root))
+	const dependency = "require github.com/seedbed-sim/%[1]s v0.0.0\nreplace github.com/seedbed-sim/%[1]s => %[2]q\n"
+	mod = fmt.Appendf(nil, "module example.com/lamp\n\ngo %s\n", needs)
+	mod = fmt.Appendf(mod, dependency, "seedbed", root)
+	if _, err := os.Stat(filepath.Join(root, "sdk")); err == nil { // since 23264b7
+		mod = fmt.Appendf(mod, dependency, "seedbed/sdk", filepath.Join(root, "sdk"))
+	}
+	u.write("go.mod", mod)
 	sums, err := os.ReadFile(filepath.Join(root, "go.sum"))
 	require.NoError(t, err)
 	u.write("go.sum", sums)
