@@ -33,7 +33,7 @@ func (h Hit) Violated() bool { return !h.Holds && h.Kind != "Sometimes" && h.Kin
 
 // Where is the place with the details.
 func (h Hit) Where() string {
-	if h.Details == "" {
+	if h.Details == "" || h.Details == "null" {
 		return h.Place
 	}
 	return h.Place + ": " + h.Details
@@ -95,6 +95,8 @@ func decode(record string) (hit Hit, ok bool) {
 	var said struct {
 		Assertion *struct {
 			Hit       bool            `json:"hit"`
+			MustHit   bool            `json:"must_hit"`
+			Type      string          `json:"assert_type"`
 			Display   string          `json:"display_type"`
 			Message   string          `json:"message"`
 			Condition bool            `json:"condition"`
@@ -118,8 +120,29 @@ func decode(record string) (hit Hit, ok bool) {
 	if at.Class != "" {
 		function = path.Base(at.Class) + "." + function
 	}
+	kind := classify(a.Type, a.Display, a.MustHit)
+	holds := kind == "Reachable" || kind != "Unreachable" && a.Condition // reachability has no condition
 	return Hit{
-		Kind: a.Display, Message: a.Message, Holds: a.Condition, Details: string(a.Details),
+		Kind: kind, Message: a.Message, Holds: holds, Details: string(a.Details),
 		Place: fmt.Sprintf("%s:%d, in %s", path.Base(at.File), at.Line, cmp.Or(function, "no function")),
 	}, true
+}
+
+// classify returns Hit.Kind. The type decides, since AssertRaw takes any label. A standard label only chooses among the kinds of
+// its type, because packages assert and sdk do not send must_hit.
+func classify(assertType, label string, mustHit bool) string {
+	switch assertType {
+	case "sometimes":
+		return "Sometimes"
+	case "always":
+		if label != "AlwaysOrUnreachable" {
+			return "Always"
+		}
+	case "reachability":
+		if label == "Reachable" || mustHit && label != "Unreachable" {
+			return "Reachable"
+		}
+		return "Unreachable"
+	}
+	return label
 }
