@@ -86,6 +86,12 @@ func (s *sweep) junitSuites() (suites []junit.Suite) {
 			c.Failures = append(c.Failures, problem)
 		}
 		summary := fmt.Sprintf("%s: %s", plural(int(p.Seeds), "seed"), p.outcome())
+		if s.interrupted && p == s.parts[len(s.parts)-1] {
+			summary = "interrupted after " + summary + " so far"
+			if len(c.Failures) == 0 {
+				c.Skipped = &junit.Problem{Message: "the sweep was interrupted after " + plural(int(p.Seeds), "seed")}
+			}
+		}
 		c.Output = strings.Join(slices.Concat([]string{summary}, p.notes(), p.warnings()), "\n")
 		addCase(c)
 	}

@@ -134,10 +134,14 @@ func TestInterrupted(t *testing.T) {
 				build(r)
 			}
 			var stdout, stderr bytes.Buffer
-			code := cli.Run([]string{"sweep", "--for", "1h"}, &stdout, &stderr, harness.NewRegistry(s))
+			code := cli.Run([]string{"sweep", "--for", "1h", "--junit", "junit.xml"}, &stdout, &stderr, harness.NewRegistry(s))
 			require.Equal(t, map[string]int{"good": 130, "six": 1}[name], code, "stdout:\n%s\nstderr:\n%s", &stdout, &stderr)
 			require.Regexp(t, "(?m)^"+s.Name+" +[1-9]", stdout.String())
 			require.Contains(t, stdout.String(), "\ninterrupted: these are the results so far\n")
+			report, err := os.ReadFile("junit.xml")
+			require.NoError(t, err)
+			require.Contains(t, string(report), "interrupted after ")
+			require.Equal(t, name == "good", bytes.Contains(report, []byte("<skipped")), "%s", report)
 			require.Empty(t, stderr.String())
 		})
 	}
