@@ -12,6 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/internal/fileop"
+	"github.com/seedbed-sim/seedbed/internal/logline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -211,7 +212,7 @@ func stepText(file []byte, n uint64) (string, error) {
 // mostPrinted is how many bytes of a text are printed.
 const mostPrinted = 64 << 10
 
-// Printable is a text without what may trick a terminal, cut at 64 KiB: a panic, or a file from elsewhere, may say anything.
+// Printable is a text without what may trick a terminal or a CI runner, cut at 64 KiB: a panic, or a file from elsewhere, may say anything.
 func Printable(text string) string {
 	if len(text) > mostPrinted {
 		text = strings.ToValidUTF8(text[:mostPrinted], "") + "…"
@@ -221,7 +222,7 @@ func Printable(text string) string {
 			return unicode.ReplacementChar
 		}
 		return r
-	}, text)
+	}, logline.EscapeCommands(text))
 }
 
 // Line is the verdict in one line.
@@ -300,6 +301,7 @@ func (f *Failure) WriteLast(w io.Writer, step uint64) error {
 	if err != nil {
 		return err
 	}
+	trimLogs(last)
 	var b bytes.Buffer
 	if err := trace.Print(&b, file.Header(), trace.Steps(last...)); err != nil {
 		return err
@@ -308,6 +310,21 @@ func (f *Failure) WriteLast(w io.Writer, step uint64) error {
 		fmt.Fprint(w, "  ", line)
 	}
 	return nil
+}
+
+// maxLogLines is enough for the longest burst that a trace keeps of one step, such as a dump of all goroutines.
+const maxLogLines = 150
+
+// trimLogs keeps the latest maxLogLines of the steps' logs, and notes the omissions.
+func trimLogs(steps []trace.Step) {
+	room := maxLogLines
+	for i, s := range slices.Backward(steps) {
+		if omitted := len(s.Logs) - room; omitted > 1 {
+			note := trace.Log{Node: s.Logs[0].Node, Text: fmt.Sprintf("(%d lines omitted)", omitted)}
+			steps[i].Logs = append([]trace.Log{note}, s.Logs[omitted:]...)
+		}
+		room = max(room-len(s.Logs), 0)
+	}
 }
 
 // searched bounds the end of a causal past in which the steps that are printed are looked for.

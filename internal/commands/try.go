@@ -19,6 +19,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/logline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -175,7 +176,7 @@ func (t *trial) writeReport(w io.Writer) {
 	if t.printed > 0 {
 		fmt.Fprintf(w, "  it printed %d lines, ending with:\n", t.printed)
 		for _, line := range t.lines {
-			fmt.Fprintf(w, "    %s\n", line)
+			fmt.Fprintf(w, "    %s\n", logline.EscapeCommands(line))
 		}
 	}
 }

@@ -130,6 +130,17 @@ func Clean(text string) string {
 	return b.String()
 }
 
+// runnerCommand matches a workflow command of GitHub Actions, whose runner ignores indentation and also ends lines at a CR.
+var runnerCommand = regexp.MustCompile(`((?:^|[\r\n])[\s\v\x{85}\pZ]*)(::[A-Za-z-]+(?: [^\r\n]*)?::)`)
+
+// EscapeCommands puts a backslash before each line of a program's output that a CI runner would obey, such as "::error::text".
+func EscapeCommands(text string) string {
+	if !strings.Contains(text, "::") {
+		return text
+	}
+	return runnerCommand.ReplaceAllString(text, `$1\$2`)
+}
+
 // tabbed matches the lines whose \t in a trace is surely a tab: those of a stack, and of zap's console format.
 var tabbed = regexp.MustCompile(`^(?:\d[^ \\]*)?\\t`)
 

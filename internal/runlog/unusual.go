@@ -75,8 +75,16 @@ func (b *Baseline) replayOutput(p nemesis.Plan, o harness.Options, visit func(En
 			visit(e)
 		}
 	}}
-	o.Observer = struct{ sim.Observer }{c} // without ObserveFile, which takes a stack for each write
+	o.Observer = outputObserver{c}
 	return b.scenario.Run(p, o)
+}
+
+// outputObserver hides ObserveFile, which takes a stack for each write, and cuts lines that would take long to classify.
+type outputObserver struct{ sim.Observer }
+
+func (o outputObserver) Log(id sim.NodeID, text string) {
+	const maxLineBytes = 8 << 10
+	o.Observer.Log(id, text[:min(len(text), maxLineBytes)])
 }
 
 // FindUnusual replays a failure, and returns the errors and warnings whose templates occur in no passing run. The passing runs are
