@@ -97,6 +97,13 @@ type Run struct {
 	Await func(name string, p harness.Progress)
 }
 
+// ExceedLimit ends the run with a violation, because programs have given the service more data than the host should keep for it.
+// setting is the path of the limit in a spec.
+func (r *Run) ExceedLimit(setting, excess string) {
+	r.Diagnose(harness.Diagnosis{Symptom: setting})
+	r.Checks.Always("programs keep to their limits").Violatef("%s; if that is intended, raise %s", excess, setting)
+}
+
 // Instance is a service in one run. Only Node is required.
 type Instance struct {
 	// Node makes a node at each boot; see [Listen].

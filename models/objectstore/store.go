@@ -78,6 +78,23 @@ func (s *Store) Do(now clock.Time, r *Request) *Response {
 	return response
 }
 
+// Size returns the number of objects and of parts of unfinished uploads, and the bytes in them. It visits them all.
+func (s *Store) Size() (count, bytes int64) {
+	for _, b := range s.buckets {
+		for _, o := range b.objects {
+			count++
+			bytes += int64(len(o.body))
+		}
+		for _, u := range b.uploads {
+			for _, p := range u.parts {
+				count++
+				bytes += int64(len(p.body))
+			}
+		}
+	}
+	return count, bytes
+}
+
 func (s *Store) dispatch(now clock.Time, r *Request) *Response {
 	b := s.findBucket(r.Bucket)
 	switch {

@@ -96,6 +96,7 @@ func (x *exchange) serveOffsetCommit(in *kmsg.OffsetCommitRequest) {
 	q := &model.OffsetCommitRequest{Member: membershipOf(in.Group, in.MemberID, in.InstanceID, in.Generation)}
 	for _, t := range in.Topics {
 		for _, p := range t.Partitions {
+			x.countReceived(len(orEmpty(p.Metadata)))
 			q.Offsets = append(q.Offsets, model.GroupOffset{
 				Partition: partitionOf(t.Topic, p.Partition), Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: orEmpty(p.Metadata),
 			})

@@ -17,6 +17,7 @@ func (x *exchange) serveProduce(in *kmsg.ProduceRequest) {
 		for _, p := range t.Partitions {
 			batch, code := decodeBatch(p.Records)
 			if validity = append(validity, code); code == model.None {
+				x.countReceived(measureBatch(&batch))
 				q.Partitions = append(q.Partitions, model.ProducePartition{Partition: partitionOf(t.Topic, p.Partition), Batch: batch})
 			}
 		}

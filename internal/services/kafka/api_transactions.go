@@ -61,6 +61,7 @@ func (x *exchange) serveTxnOffsetCommit(in *kmsg.TxnOffsetCommitRequest) {
 	}
 	for _, t := range in.Topics {
 		for _, p := range t.Partitions {
+			x.countReceived(len(orEmpty(p.Metadata)))
 			q.Offsets = append(q.Offsets, model.GroupOffset{
 				Partition: partitionOf(t.Topic, p.Partition), Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: orEmpty(p.Metadata),
 			})

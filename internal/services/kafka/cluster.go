@@ -25,6 +25,7 @@ type cluster struct {
 	ledger    *model.Ledger
 	trimmed   []model.TopicPartition // that retention has deleted from
 	trails    *trails
+	received  int64 // bytes that count against max_total_mb
 	pipelines []*pipeline
 }
 

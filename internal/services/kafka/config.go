@@ -37,6 +37,7 @@ type config struct {
 	AutoCreateTopics   bool                   `yaml:"auto_create_topics" doc:"A client may create a topic by asking for its metadata."`
 	Fsync              bool                   `yaml:"fsync" doc:"Brokers sync each append. Default: true."`
 	TransactionVersion int                    `yaml:"transaction_version" range:"1..2" doc:"1 is the protocol before KIP-890. Default: 2."`
+	MaxTotalMB         int                    `yaml:"max_total_mb" range:"1..1048576" example:"256" doc:"The MiB that programs may produce. Default: 64."`
 	Pipelines          []pipelineConfig       `yaml:"pipelines" example:"[{from: orders, to: invoices}]" doc:"Guarantees to check."`
 }
 

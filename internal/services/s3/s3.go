@@ -40,6 +40,7 @@ type config struct {
 	PageSize       int           `yaml:"page_size" range:"1..1000" doc:"The most entries on a page of a listing."`
 	MinPartBytes   int           `yaml:"min_part_bytes" range:"1..1073741824" doc:"The least size of all parts of an upload but the last."`
 	MaxObjectBytes int           `yaml:"max_object_bytes" range:"1..1073741824" doc:"The size beyond which an object is refused."`
+	MaxTotalMB     int           `yaml:"max_total_mb" range:"1..1048576" example:"1024" doc:"The MiB that programs may store. Default: 256."`
 }
 
 // networkFaults are the general kinds that strike a store. It never crashes, and its clock is right.
@@ -65,6 +66,7 @@ func (c *config) Open(name string) (*service.Service, error) {
 		Suffers: func(kind string) bool { return slices.Contains(networkFaults, kind) },
 		Words:   &trace.Words{Says: []trace.Saying{{Match: `^Served\{(.*)\}$`, Say: "serves $1"}}},
 		Start: func(r *service.Run) *service.Instance {
+			c.enforceLimit(r, name)
 			return &service.Instance{Node: func(sim.NodeID) sim.Node { return c.newNode(r.Unsupported) }}
 		},
 	}, nil
