@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 // keepWorkers has so many workers on this machine until ctx ends. Each is a process of its own: a run that hangs or takes all memory ends one
@@ -24,11 +26,12 @@ func keepWorkers(ctx context.Context, n int, a *address, campaign string, say io
 		group.Go(func() {
 			for ctx.Err() == nil {
 				started := time.Now()
-				killed, err := oneWorker(ctx, a, campaign)
+				code, err := oneWorker(ctx, a, campaign)
 				if err == nil || ctx.Err() != nil {
 					continue
 				}
-				if !killed && time.Since(started) < 5*time.Second { // it was refused
+				wasRefused := code >= 0 && time.Since(started) < 5*time.Second
+				if wasRefused || code == shortage.ChildExitCode {
 					cancel(err)
 					return
 				}
@@ -43,11 +46,12 @@ func keepWorkers(ctx context.Context, n int, a *address, campaign string, say io
 	return nil
 }
 
-// oneWorker runs a worker until it ends, or is told to. It ends with this process, as its input does.
-func oneWorker(ctx context.Context, a *address, campaign string) (killed bool, err error) {
+// oneWorker runs a worker until it ends, or is told to. It ends with this process, as its input does. The exit code is
+// negative if it was killed.
+func oneWorker(ctx context.Context, a *address, campaign string) (code int, err error) {
 	me, err := os.Executable()
 	if err != nil {
-		return false, err
+		return 0, err
 	}
 	c := exec.CommandContext(ctx, me, append([]string{"worker", "--workers", "1", "--attached", "--name", campaign}, a.formatArgs()...)...)
 	c.Env = append(os.Environ(), tokenVariable+"="+a.token)
@@ -56,10 +60,13 @@ func oneWorker(ctx context.Context, a *address, campaign string) (killed bool, e
 	var said bytes.Buffer
 	c.Stderr = &said
 	if _, err := c.StdinPipe(); err != nil {
-		return false, err
+		return 0, err
 	}
 	if err := c.Run(); err != nil {
-		return c.ProcessState != nil && c.ProcessState.ExitCode() < 0, errors.New(cmp.Or(strings.TrimSpace(said.String()), err.Error()))
+		if c.ProcessState != nil {
+			code = c.ProcessState.ExitCode()
+		}
+		return code, errors.New(cmp.Or(strings.TrimSpace(said.String()), err.Error()))
 	}
-	return false, nil
+	return 0, nil
 }

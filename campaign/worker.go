@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/results"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 const workerHelp = `Run seeds for a campaign that is coordinated elsewhere. Workers may join and leave at any time: unfinished jobs are
@@ -74,6 +75,7 @@ func (o *workerOptions) runWorker(registry *harness.Registry, args []string, std
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if o.attached {
+		shortage.ReportToParent()
 		go func() { // the other end is closed when that process ends, however it does
 			_, _ = io.Copy(io.Discard, os.Stdin)
 			stop()
@@ -148,7 +150,10 @@ func (w *worker) runJob(ctx context.Context, m jetstream.Msg) error {
 	a := answer{Job: j, Worker: w.name}
 	if meta, err := m.Metadata(); err != nil || meta.NumDelivered <= trials {
 		defer w.keepJobAlive(m)()
+		// A job whose workers keep dying is blamed on its seeds, so a shortage must not count as a delivery.
+		cancel := shortage.BeforeExit(func() { w.requeueJob(m, &j) })
 		part, err := w.sweep(ctx, &j)
+		cancel()
 		switch {
 		case err != nil:
 			w.requeueJob(m, &j)
@@ -218,6 +223,9 @@ func (w *worker) sweepJob(ctx context.Context, j *job) (*results.Part, error) {
 		return nil, fmt.Errorf("this worker's build differs from the campaign's: the campaign has %s, the worker %s", j.Build, thisBuild())
 	}
 	s, err := w.registry.Find(j.Scenario)
+	if lack := shortage.Find(err); lack != nil {
+		shortage.Exit(lack)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("this worker's build differs from the campaign's: %w", err)
 	}

@@ -181,6 +181,13 @@ func (ino *inode) abandon(after, upto uint64) (some bool) {
 
 // forget says that the medium has the content as it is.
 func (ino *inode) forget() {
+	const maxReusedUndo = 4 << 20
+	if cap(ino.undo) > maxReusedUndo {
+		ino.undo = nil
+	}
+	if ino.unix != nil {
+		clear(ino.log) // frees the tails of long cuts
+	}
 	ino.log, ino.undo, ino.head, ino.abandoned = ino.log[:0], ino.undo[:0], 0, false
 }
 

@@ -1,8 +1,10 @@
 package guest
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"syscall"
 )
 
 // engine executes a program's WebAssembly. A run is the same on every engine.
@@ -55,6 +57,9 @@ func newEngine(i *image, level optimization, cache string) (engine, error) {
 		e, err := newJITEngine(i)
 		if err == nil {
 			return e, nil
+		}
+		if errors.Is(err, syscall.ENOMEM) { // wazero is no way out: a node needs as much again
+			return nil, describeFailedMapping("code", syscall.ENOMEM)
 		}
 		if level == optimizeFull {
 			return nil, fmt.Errorf("%s is %s, but %w; unset it to fall back to wazero", optimizeVariable, level, err)

@@ -45,7 +45,7 @@ type jitExecutor struct {
 func (e *jitEngine) newExecutor(m *memory) (executor, error) {
 	machine, err := e.code.NewMachine()
 	if err != nil {
-		return nil, fmt.Errorf("cannot allocate a stack for a program: %w", err)
+		return nil, describeFailedMapping("stack", err)
 	}
 	return &jitExecutor{engine: e, machine: machine, memory: m}, nil
 }

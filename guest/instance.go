@@ -1,6 +1,10 @@
 package guest
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/seedbed-sim/seedbed/internal/shortage"
+)
 
 // instance is an engine's state for one process after the other. It is reused because a new one costs more than the rest of a start.
 // A Go program never changes its table of functions, so only memory and globals are reset.
@@ -15,6 +19,11 @@ type instance struct {
 
 // loadInstance gives a process an instance that is as a snapshot has it. With nil it is as new, and its memory has only the program's data.
 func (g *process) loadInstance(s *snapshot) (err error) {
+	defer func() {
+		if lack := shortage.Find(err); lack != nil { // callers take any other error for the program's
+			shortage.Exit(lack)
+		}
+	}()
 	if g.instance = g.program.pool.get(); g.instance == nil {
 		if g.instance, err = g.program.newInstance(); err != nil {
 			return err
@@ -39,6 +48,7 @@ func (p *Program) newInstance() (*instance, error) {
 		in.Free()
 		return nil, err
 	}
+	shortage.WatchMemory()
 	for i := range p.image.countGlobals() {
 		in.globals = append(in.globals, in.executor.global(i))
 	}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 // pageSize is the unit in which memory grows.
@@ -22,9 +24,14 @@ type memory struct {
 func newMemory() (memory, error) {
 	all, err := reserve(MostMemory)
 	if err != nil {
-		return memory{}, fmt.Errorf("cannot allocate memory for a program: %w", err)
+		return memory{}, describeFailedMapping("memory", err)
 	}
 	return memory{all: all}, nil
+}
+
+// describeFailedMapping blames the host, whatever the errno: no program has a say in these mappings.
+func describeFailedMapping(part string, err error) error {
+	return &shortage.Error{Resource: shortage.AddressSpace, Cause: fmt.Errorf("mapping a program's %s: %w", part, err)}
 }
 
 // restore has the memory be that of a snapshot, and zero behind it.
@@ -34,7 +41,7 @@ func (m *memory) restore(s *snapshot, data *dataFile) error {
 		return errors.New("the program's data does not fit into its memory")
 	}
 	if err := data.loadInto(m.all); err != nil {
-		return fmt.Errorf("cannot allocate memory for a program: %w", err)
+		return describeFailedMapping("memory", err)
 	}
 	for _, p := range s.pages {
 		m.clear(done, p.address)

@@ -13,8 +13,13 @@ import (
 // again after its end, as a supervisor does.
 func (p *Program) Nodes(o Options) func(id sim.NodeID) sim.Node {
 	starts := map[sim.NodeID]int{}
-	return func(sim.NodeID) sim.Node {
-		n := &node{program: p, options: &o, starts: starts}
+	printed := map[sim.NodeID]*int64{}
+	o.Limits = o.Limits.withDefaults()
+	return func(id sim.NodeID) sim.Node {
+		if printed[id] == nil {
+			printed[id] = new(int64)
+		}
+		n := &node{program: p, options: &o, starts: starts, printed: printed[id]}
 		n.Node = sim.Spawn(n.runNode)
 		return n
 	}
@@ -26,6 +31,7 @@ type node struct {
 	program *Program
 	options *Options
 	starts  map[sim.NodeID]int // of the program, over all incarnations
+	printed *int64             // bytes that count against Limits.Output, likewise
 	machine *kernel.Machine
 	process *process // the latest
 	end     Ended    // of the one before
@@ -41,6 +47,7 @@ func (n *node) runNode(p *sim.Proc) {
 		Name: name, Hosts: n.options.Hosts, Files: n.options.Files, POSIX: n.options.POSIX, LyingSync: n.options.LyingSync,
 		Contact: n.options.Contact, LoopbackOnly: n.options.LoopbackOnly, Unsupported: n.options.Unsupported,
 		TimeZones: n.program.image.timeZones, Aliases: n.options.Aliases, Event: n.options.Event,
+		DiskLimit: n.options.Limits.Disk, SharedMemoryLimit: n.options.Limits.SharedMemory,
 	}
 	var console Console
 	if n.options.Console != nil {
@@ -58,6 +65,7 @@ func (n *node) runNode(p *sim.Proc) {
 	}
 	for {
 		next := n.awaitLaunch()
+		next.printedInRun = n.printed
 		p.Emit(Started{next.options.Args[0]})
 		n.process = next
 		start := n.starts[p.ID()]

@@ -26,6 +26,8 @@ type Options struct {
 
 	// Memory is how many bytes the program may use; 0 means MostMemory, and so does more.
 	Memory int64
+	// Limits bound its files and its output.
+	Limits Limits
 	// Busy is for how many million turns of its loops the program may compute without a pause; 0 means 2000. An empty loop takes
 	// up to ten seconds for these.
 	Busy int
@@ -54,6 +56,9 @@ type Options struct {
 	Unsupported func(call string)
 	// Assert is told of each line that the program writes to AssertFile; nil: there is no such file.
 	Assert func(env sim.Env, line string)
+	// AssertOpened is told how often a process of a program has opened AssertFile without an error, then or later, when it next waits
+	// or exits. It may be nil.
+	AssertOpened func(p *Program, times int)
 	// Console, if set, makes what each machine's program talks to over its standard input and output. Without one, the input is empty, and
 	// the output is printed like standard error.
 	Console func() Console
@@ -79,6 +84,7 @@ type Ended struct {
 	Code int
 	// Why says more than the code does: what it panicked with, or that it was ended, for using up what it had.
 	Why string
-	// Exhausted is what it used up: "memory", "output" or "calls" without a pause; empty if nothing. Such a program is not started again.
+	// Exhausted is what it used up: "memory", "disk", "shm", "output", or "calls" without a pause; empty if nothing.
+	// Such a program is not started again.
 	Exhausted string
 }

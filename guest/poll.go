@@ -44,6 +44,7 @@ func poll(c call) uint32 {
 	}
 	if until > now {
 		c.blocked, c.readings, c.printed = c.turns, 0, 0
+		c.reportAssertOpens()
 	}
 	idled := c.kernel.Wait(until, func() bool {
 		c.kernel.Resume(c.resumeCall)

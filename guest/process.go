@@ -30,7 +30,10 @@ type process struct {
 	clockOffset time.Duration // from the kernel's monotonic clock to the runtime's
 	earlySeed   uint64        // of its randomness while a snapshot is made
 
-	printed int    // bytes, without a pause
+	printedInRun *int64 // bytes, by all processes of the node
+	assertOpens  int    // the latest number that Options.AssertOpened was told
+
+	printed int64  // bytes, without a pause
 	last    string // the latest line
 	why     string // the program said that it dies: of a panic, or a fatal error
 	exited  bool   // its memory may belong to another process
@@ -47,7 +50,7 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	if err := g.loadInstance(s); err != nil {
 		return g.describeExit(err)
 	}
-	output := &lineWriter{process: g, handle: g.emitLine}
+	output := &lineWriter{process: g, handle: g.emitLine, isLog: true}
 	exec := kernel.Exec{Args: g.options.Args, Env: g.options.Env, Memory: addressSpace{g}, Stdout: output, Stderr: output}
 	exec.CallSite = g.findCallSite
 	if assert := g.options.Assert; assert != nil {
@@ -76,6 +79,7 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	})
 	err := g.instance.executor.run(g, resumePoint)
 	g.maybeEnd()
+	g.reportAssertOpens()
 	if len(output.begun) > 0 {
 		output.finishLine()
 	}
@@ -93,6 +97,9 @@ func (g *process) releaseInstance() {
 
 // describeExit says what the end of a program was.
 func (g *process) describeExit(err error) Ended {
+	if overflow, ok := errors.AsType[*kernel.Overflow](err); ok {
+		err = g.options.Limits.describeOverflow(overflow)
+	}
 	var exit *kernel.Exit
 	var used *exhausted
 	switch {

@@ -7,9 +7,12 @@ package guest
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
+
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 // Program is a compiled program. It can be many nodes, in many worlds at once.
@@ -26,11 +29,14 @@ type Program struct {
 // Open reads a program that package guest/build has made. On Linux for amd64, each function is compiled at its first
 // call. Elsewhere Open compiles them all, which can take half a minute; cache is a directory that keeps the result, or
 // empty for none. Damaged files in it are rebuilt. Only seedbed's own cache, which world.Cache names, has a size limit.
+//
+// If the host runs out of memory or address space from now on, the process prints one line and exits with code 2.
 func Open(file, cache string) (*Program, error) {
 	level, err := readOptimization()
 	if err != nil {
 		return nil, err
 	}
+	shortage.WatchMemory()
 	image := new(image)
 	data, err := image.readFile(file)
 	if err != nil {
@@ -45,7 +51,7 @@ func Open(file, cache string) (*Program, error) {
 	}
 	p := &Program{level: level, image: image}
 	if p.engine, err = newEngine(image, level, cache); err != nil {
-		return nil, fmt.Errorf("%s cannot be compiled: %w", file, err)
+		return nil, cmp.Or(shortage.Find(err), fmt.Errorf("%s cannot be compiled: %w", file, err))
 	}
 	p.pool.data = newDataFile(image.data)
 	return p, nil

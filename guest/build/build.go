@@ -22,6 +22,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/internal/codecover"
 	"github.com/seedbed-sim/seedbed/internal/provenance"
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 // Options say what to build.
@@ -53,7 +54,8 @@ type Program struct {
 
 // Build compiles a program. If it cannot be compiled, the error is a [ReleaseError], a list of [Obstacles], or what the go
 // command says. A program in the cache is returned without a build if none of its inputs has changed.
-func Build(ctx context.Context, o Options) (*Program, error) {
+func Build(ctx context.Context, o Options) (_ *Program, err error) {
+	defer func() { err = cmp.Or(shortage.Find(err), err) }()
 	t, err := startBuild(ctx, o)
 	if err != nil {
 		return nil, err
@@ -126,7 +128,7 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 			p.report(complaints)
 			return cmp.Or(p.refuseStubs(file), p.saveHistory(h), p.appendTimeZones(file))
 		}
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || shortage.Find(failure) != nil { // a fallback would make the program depend on the host
 			return failure
 		}
 		failed, err := p.listFailures(ctx, flags)

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 // An Obstacle is a package that cannot run on a node.
@@ -68,7 +71,7 @@ func Inspect(ctx context.Context, o Options) (Obstacles, error) {
 func (p *preparation) listFailures(ctx context.Context, flags []string) (failed []*listed, err error) {
 	compiled, err := p.forWebAssembly().listDependencies(ctx, p.path, slices.Concat(flags, p.testFlags(), []string{"-export"}))
 	if err != nil {
-		return nil, ctx.Err() // the build's own error says more
+		return nil, cmp.Or(ctx.Err(), shortage.Find(err)) // otherwise the build's own error says more
 	}
 	for _, c := range compiled {
 		i := slices.IndexFunc(p.packages, func(l *listed) bool { return l.ImportPath == c.ImportPath })

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 // toolchain is the go command as the program's module selects it.
@@ -147,7 +148,7 @@ func (t *toolchain) runGo(ctx context.Context, command string, args ...string) (
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && said.Len() > 0:
-		return nil, errors.New(firstMessage(said.String()))
+		return nil, cmp.Or(shortage.FindInOutput(said.String()), errors.New(firstMessage(said.String())))
 	case err != nil:
 		return nil, fmt.Errorf("go %s: %w", command, err)
 	}
@@ -238,6 +239,11 @@ func (t *toolchain) matchPackages(ctx context.Context, patterns, flags []string)
 			return all, nil
 		} else if err != nil {
 			return nil, fmt.Errorf("go list: %w", err)
+		}
+		if l.Error != nil {
+			if lack := shortage.FindInOutput(l.Error.Err); lack != nil {
+				return nil, lack
+			}
 		}
 		all = append(all, l)
 	}

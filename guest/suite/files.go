@@ -7,6 +7,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 // mostFiles is how many bytes of files a node gets.
@@ -43,7 +45,7 @@ type walk struct {
 func (w *walk) add(folder, to string, wanted func(name string) bool) error {
 	return filepath.WalkDir(folder, func(file string, d fs.DirEntry, err error) error {
 		if err != nil {
-			return nil // tests cannot read it either
+			return shortage.Find(err) // otherwise tests cannot read it either
 		}
 		name, _ := filepath.Rel(folder, file) // it is below
 		name = filepath.ToSlash(name)
@@ -68,7 +70,7 @@ func (w *walk) add(folder, to string, wanted func(name string) bool) error {
 		if err == nil {
 			w.files[strings.TrimPrefix(path.Join(to, name), "/")] = string(text)
 		}
-		return nil
+		return shortage.Find(err)
 	})
 }
 

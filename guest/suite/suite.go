@@ -29,6 +29,7 @@ type Suite struct {
 	Files   map[string]string // that they find, and cannot change
 	Args    []string          // of the program, such as -test.run=TestA; not -test.v or -test.timeout
 	Env     []string          // NAME=value
+	Limits  guest.Limits
 	// Timeout is how long all tests together may take, in virtual time. Those that take longer are ended with their stacks. 0: a year.
 	Timeout time.Duration
 	// ExactTimers keeps timers from firing late, and goroutines from being held in virtual time.
@@ -87,7 +88,8 @@ func (s *Suite) runSchedule(seed uint64, schedule *preempt.Schedule, log *preemp
 	day := sim.NewStream(seed, "time of day").At(0) % uint64(24*time.Hour)
 	o := guest.Options{
 		Args: args, Env: append([]string{"PWD=" + s.Folder, "HOME=/tmp"}, s.Env...), Files: s.Files, Preemption: preemption,
-		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.handleLine(line) },
+		Limits: s.Limits,
+		Delay:  time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.handleLine(line) },
 	}
 	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) { r.handleAssertion(test, hit) })
 	w.Add(s.Program.Nodes(o))

@@ -158,7 +158,7 @@ func (w *World) connectClientProgram(r *harness.Run, id sim.NodeID, o *guest.Opt
 // addClientMachine runs the program on a machine that no fault strikes, where it has no reason to exit.
 func (w *World) addClientMachine(r *harness.Run, program *openedProgram) {
 	id := sim.NodeID(r.World.Nodes() + 1)
-	o := guest.Options{Name: clientName, Hosts: w.hosts(), Aliases: w.aliases(), Memory: int64(w.Memory)}
+	o := guest.Options{Name: clientName, Hosts: w.hosts(), Aliases: w.aliases(), Memory: int64(w.Memory), Limits: w.Limits.inBytes()}
 	expectAssertions(r, program.assertions)
 	emitAssertions(program.Program, &o)
 	w.connectClientProgram(r, id, &o)

@@ -46,7 +46,7 @@ func (w *World) nodeOptions() ([]guest.Options, error) {
 			n, l := w.Nodes[id-1], launch{id: id}
 			o := guest.Options{
 				Name: n.Name, Hosts: hosts, Aliases: aliases, Memory: int64(g.Memory), Delay: n.Delay, Files: w.expandFiles(l),
-				LyingSync: w.Faults.LyingSync, POSIX: w.Filesystem == posixRules,
+				LyingSync: w.Faults.LyingSync, POSIX: w.Filesystem == posixRules, Limits: w.Limits.inBytes(),
 			}
 			if w.Restart == "boot" {
 				o.Again = -1

@@ -41,6 +41,12 @@ func worldForm() *form {
 		optional("files", "Read-only files of each node: the path on the node, and the local file with its content.",
 			mapForm("{/etc/server.conf: server.conf}", textForm("server.conf"))),
 		optional("memory", "Memory limit of each program, at most 1GB.", sizeForm()),
+		optional("limits", "How much each program may store and print.", form{
+			Example: "{disk: 2GB}", Fields: []field{
+				optional("disk", "Data in files, without holes and preallocated ranges. Default: 512MB.", sizeForm()),
+				optional("shm", "Data in /dev/shm. Default: 256MB.", sizeForm()),
+				optional("output", "Output in one run. Default: 128MB.", sizeForm()),
+			}}),
 		optional("restart", "With boot, a program that exits is not restarted until its machine reboots.", choiceForm(restarts)),
 		optional("filesystem", "The durability rules. With posix, only the sync of a directory makes its entries durable. Default: ext4.",
 			choiceForm(filesystems)),

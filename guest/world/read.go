@@ -101,6 +101,12 @@ func (s *Size) UnmarshalYAML(n *yaml.Node) (err error) {
 	return err
 }
 
+// Set parses a size such as 256MB.
+func (s *Size) Set(text string) (err error) {
+	*s, err = parseSize(text)
+	return err
+}
+
 func parseSize(text string) (Size, error) {
 	compact := strings.ToUpper(strings.ReplaceAll(text, " ", ""))
 	for i, unit := range []string{"K", "M", "G"} {

@@ -41,6 +41,7 @@ func (w *World) openWorkload(ctx context.Context, inputs digest, progress io.Wri
 
 func (w *World) workloadOptions(program *guest.Program) guest.Options {
 	o := guest.Options{Name: "workload", Hosts: w.hosts(), Aliases: w.resolve().aliases(), Memory: int64(w.Memory), Again: -1, Args: w.workloadArgs()}
+	o.Limits = w.Limits.inBytes()
 	env := w.withServiceEnv(w.Workload.Env)
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		o.Env = append(o.Env, name+"="+env[name])

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/internal/codecover"
 	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/yamlform"
@@ -33,6 +34,8 @@ type World struct {
 	// Memory is how much each program may use; 0 means 1 GiB.
 	Memory Size  `yaml:"memory"`
 	Nodes  Nodes `yaml:"nodes"`
+	// Limits apply to the machine of each program: nodes, the client program and the workload.
+	Limits Limits `yaml:"limits"`
 	// Restart says when a program that ended by itself starts again: after a second if it is empty, and with "boot" not before its machine
 	// boots. After a failed sync the page cache shows what the disk does not have, and only a boot ends that.
 	Restart string `yaml:"restart"`
@@ -88,6 +91,17 @@ type World struct {
 
 	services []*openedService    // likewise
 	counters *codecover.Counters // nil unless code coverage is measured
+}
+
+// Limits are those of guest.Limits, with the same defaults.
+type Limits struct {
+	Disk         Size `yaml:"disk"`
+	SharedMemory Size `yaml:"shm"`
+	Output       Size `yaml:"output"`
+}
+
+func (l Limits) inBytes() guest.Limits {
+	return guest.Limits{Disk: int64(l.Disk), SharedMemory: int64(l.SharedMemory), Output: int64(l.Output)}
 }
 
 // PanicRule allows some panics. The zero rule allows all.

@@ -22,8 +22,10 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/junit"
+	"github.com/seedbed-sim/seedbed/internal/logline"
 	"github.com/seedbed-sim/seedbed/internal/preempt"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
+	"github.com/seedbed-sim/seedbed/internal/shortage"
 )
 
 const testHelp = `Run unmodified Go tests on a simulated machine, once per seed. The seed determines the order of tests, goroutine scheduling,
@@ -103,6 +105,7 @@ func (t *testCommand) defineFlags(f *pflag.FlagSet) {
 	f.StringVar(&t.build.Tags, "tags", "", tagsUsage)
 	f.StringVar(&t.build.Ldflags, "ldflags", "", ldflagsUsage)
 	f.StringArrayVar(&t.suite.Env, "env", nil, envUsage)
+	f.String("limits", "", "change these `LIMITS` of the machine (default disk=512MB,shm=256MB,output=128MB)")
 	f.String("run", "", "run only the tests that match this `REGEXP`, as go test does")
 	f.String("skip", "", "skip the tests that match this `REGEXP`")
 	f.Bool("short", false, "tell long-running tests to shorten their run time")
@@ -113,6 +116,9 @@ func (t *testCommand) defineFlags(f *pflag.FlagSet) {
 // applyFlags derives the arguments of the test binary, and those of the command that reproduces a run.
 func (t *testCommand) applyFlags(f *pflag.FlagSet, testArgs []string) (err error) {
 	if t.seeds, err = seeds.Parse(f.Lookup("seeds").Value.String()); err != nil {
+		return err
+	}
+	if t.suite.Limits, err = parseLimits(f.Lookup("limits").Value.String()); err != nil {
 		return err
 	}
 	if t.asJSON {
@@ -150,6 +156,20 @@ func (t *testCommand) applyFlags(f *pflag.FlagSet, testArgs []string) (err error
 	return nil
 }
 
+func parseLimits(list string) (limits guest.Limits, err error) {
+	fields := map[string]*int64{"disk": &limits.Disk, "shm": &limits.SharedMemory, "output": &limits.Output}
+	for item := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+		name, text, _ := strings.Cut(item, "=")
+		if fields[name] == nil {
+			return limits, fmt.Errorf("--limits: %q is not disk, shm or output; for example: --limits disk=2GB,output=1GB", name)
+		}
+		if err := (*world.Size)(fields[name]).Set(text); err != nil {
+			return limits, fmt.Errorf("--limits: %s: %w", name, err)
+		}
+	}
+	return limits, nil
+}
+
 // withTwoDashes rewrites flags such as -run, so that they mean what they do for "go test".
 func withTwoDashes(f *pflag.FlagSet, args []string) []string {
 	args = slices.Clone(args)
@@ -174,6 +194,9 @@ func (t *testCommand) testPackages(patterns []string) (results []*packageResult,
 		result, started, err := &packageResult{Package: p.Path, Outcome: outcomeSkip}, time.Now(), p.Err
 		if err == nil && p.Tests {
 			err = t.testPackage(p, result)
+		}
+		if lack := shortage.Find(err); lack != nil {
+			return nil, lack
 		}
 		if err != nil {
 			result.Outcome, result.Error = outcomeError, err.Error()
@@ -244,11 +267,11 @@ func (t *testCommand) runSeeds(p build.Package, s *suite.Suite, result *packageR
 			sample = r
 		}
 		if t.verbose {
-			fmt.Fprintf(t.text, "=== SEED  %d\n%s\n", r.Seed, strings.Join(r.Lines, "\n"))
+			fmt.Fprintf(t.text, "=== SEED  %d\n%s\n", r.Seed, logline.EscapeCommands(strings.Join(r.Lines, "\n")))
 		}
 		describe := func(f suite.Failure) testFailure { return t.describeFailure(p, s, r, f) }
 		for _, f := range result.addRun(r, describe) {
-			fmt.Fprint(t.text, f)
+			fmt.Fprint(t.text, logline.EscapeCommands(f.String()))
 		}
 		progress.done.Store(int64(result.Runs))
 		progress.failed.Store(int64(result.FailedRuns))

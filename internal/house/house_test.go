@@ -68,9 +68,9 @@ var rules = []rule{
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "internal/wire harness checkers nemesis trace sim clock internal/schedule internal/chance"},
-	{pkg: "harness", ours: "internal/scripted internal/preempt internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
-	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                                                             // and no protocol
-	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                                                                 // any replicated log, and no protocol
+	{pkg: "harness", ours: "internal/logline internal/scripted internal/preempt internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
+	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                                                                              // and no protocol
+	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                                                                                  // any replicated log, and no protocol
 	{pkg: "internal/exhaust", ours: "internal/scripted internal/control internal/collect harness checkers nemesis netsim disksim sim clock"},
 	{pkg: "internal/logline"},
 	{pkg: "internal/runlog", ours: "harness checkers nemesis trace sim clock internal/fileop internal/logline"},
@@ -108,18 +108,19 @@ var rules = []rule{
 	{pkg: "guest/internal/jit", ours: "guest/internal/x86", others: "golang.org/x/sys"},
 	{pkg: "guest/wasm", ours: "guest/internal/wasm"},
 	{pkg: "guest/internal/wasm", ours: "guest/internal/jit guest/internal/x86", others: "github.com/tetratelabs/wazero"}, // which only its tests import
-	{pkg: "guest", ours: "internal/preempt internal/interleave internal/codecover internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/internal/intrinsic guest/internal/jit guest/internal/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
+	{pkg: "guest", ours: "internal/shortage internal/preempt internal/interleave internal/codecover internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/internal/intrinsic guest/internal/jit guest/internal/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
 	{pkg: "internal/assertions", ours: "guest sim"},
 	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},
+	{pkg: "internal/shortage"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
 	{pkg: "guest/service", ours: "guest/internal/inet guest/internal/tcp harness nemesis trace sim", linted: true},
 	{pkg: "internal/services/s3", ours: "guest/service internal/s3route models/objectstore nemesis/objectfaults nemesis trace sim clock"},
 	{pkg: "internal/services/kafka", ours: "guest guest/service internal/kafka internal/wire internal/collect harness checkers nemesis sim clock",
 		others: "github.com/twmb/franz-go github.com/klauspost/compress github.com/pierrec/lz4/v4"},
 	{pkg: "guest/world", ours: "guest/internal/stall internal/preempt internal/interleave internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/logline internal/runlog", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build", ours: "internal/codecover internal/provenance guest/wasm internal/cache", others: "golang.org/x/sys"},            // runs the go command, and knows no world
-	{pkg: "guest/suite", ours: "internal/preempt internal/interleave internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
+	{pkg: "guest/build", ours: "internal/shortage internal/codecover internal/provenance guest/wasm internal/cache", others: "golang.org/x/sys"},            // runs the go command, and knows no world
+	{pkg: "guest/suite", ours: "internal/shortage internal/preempt internal/interleave internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
 	{pkg: "harness/measure", others: "github.com/spf13/pflag gonum.org/v1/plot"},
@@ -132,13 +133,13 @@ var rules = []rule{
 	{pkg: "simtest/clustertest", ours: "simtest guest/world"},
 	{pkg: "cli", ours: "internal/exhaust internal/scripted internal/bucketimage internal/codecover internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
-	{pkg: "internal/commands", ours: "internal/preempt cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
+	{pkg: "internal/commands", ours: "internal/logline internal/shortage internal/preempt cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},
 	{pkg: "cmd/seedbed", ours: "internal/commands"},
 	{pkg: "cmd/seedbed-guest", ours: "internal/commands"},
 
 	// Campaigns, which link a server and databases, apart from all others.
-	{pkg: "campaign", ours: "harness checkers trace internal/cmdline internal/results internal/seeds internal/collect",
+	{pkg: "campaign", ours: "internal/shortage harness checkers trace internal/cmdline internal/results internal/seeds internal/collect",
 		others: "github.com/nats-io github.com/jackc/pgx github.com/ncruces/go-sqlite3 github.com/VictoriaMetrics/metrics github.com/klauspost/compress github.com/spf13/cobra github.com/spf13/pflag"},
 	{pkg: "cmd/seedbed-campaign", ours: "campaign scenarios harness internal/commands"},
 

@@ -23,6 +23,12 @@ type Watchable interface {
 	Watch(lyingSync bool) func(fileop.Event)
 }
 
+// BacklogLimiter is a Volume that keeps overwritten and removed data for as long as a crash may restore it.
+type BacklogLimiter interface {
+	// LimitBacklog makes all changes durable if it keeps more than so many bytes.
+	LimitBacklog(bytes int64)
+}
+
 // Mapper is a node whose program may map files into its memory.
 type Mapper interface {
 	// DirtyPages returns copies of the pages with stores that the volume has not seen yet. It changes nothing.
@@ -87,6 +93,8 @@ type File interface {
 	Deallocate(e Extent) error
 	// Extents returns the allocated ranges. The result is valid until the file changes.
 	Extents() Extents
+	// StoredBytes returns the size of the blocks that were written, which leaves out holes and preallocated ranges.
+	StoredBytes() int64
 
 	// StartSync begins to make the content durable, and the names in scope. It ends as sim.Disk.StartSync does.
 	StartSync(scope Scope, done sim.Timer)

@@ -47,6 +47,7 @@ func init() {
 // Syscall performs a system call for a thread. The result is a negated errno on failure. If the call blocks, Resume has the result.
 func (p *Process) Syscall(thread, number uint64, args *[6]uint64) (result int64, blocked bool) {
 	p.maybeDie() // see KillAtEvent
+	p.enforceFileLimits()
 	c := p.spare
 	if p.spare = nil; c == nil {
 		c = new(call)
@@ -89,6 +90,7 @@ func (c *call) runHandler(h handler) (result int64, blocked bool) {
 		return 0, true
 	}
 	if errno := errnoOf(err); errno != 0 {
+		c.dropRefusedDevice()
 		return -int64(errno), false
 	}
 	return result, false
@@ -167,8 +169,11 @@ const mostPathBytes = 4096
 
 // string returns the NUL-terminated string to which argument i points.
 func (c *call) string(i int) (string, error) {
-	c.bytes(i, 1)
-	b := c.bytes(i, min(mostPathBytes, c.memory.Size()-c.args[i]))
+	// The next page is read only if the string reaches it, since it may not be mapped.
+	b := c.bytes(i, linux.PageSize-c.args[i]%linux.PageSize)
+	if bytes.IndexByte(b, 0) < 0 {
+		b = c.bytes(i, mostPathBytes)
+	}
 	end := bytes.IndexByte(b, 0)
 	if end < 0 {
 		return "", linux.ENAMETOOLONG

@@ -194,3 +194,26 @@ func callAtRandom(c *caller, r *rand.Rand, focus string, names []string) {
 		}
 	}
 }
+
+// shiftedMemory begins at the address of a native stack.
+type shiftedMemory struct{ *flatMemory }
+
+const shiftedBase = 0x7ffc_0000_0000
+
+func (m shiftedMemory) Bytes(address, length uint64) ([]byte, bool) {
+	return m.flatMemory.Bytes(address-shiftedBase, length)
+}
+
+func TestPathsAreReadAnywhereInSparseMemory(t *testing.T) {
+	const path = "/etc/hosts\x00"
+	runNetNodes(t, func(n netNode) {
+		c := restart(n.Process)
+		c.memory = shiftedMemory{c.flat}
+		for _, offset := range []uint64{0, linux.PageSize - 3, growthUnit - uint64(len(path))} {
+			copy(c.flat.data[offset:], path)
+			assert.Positive(t, c.call("open", shiftedBase+offset), offset)
+		}
+		c.flat.data[growthUnit-1] = 'x'
+		assert.Equal(t, -int64(linux.EFAULT), c.call("open", shiftedBase+growthUnit-1))
+	})
+}

@@ -86,6 +86,7 @@ func (f *openFile) writeAt(b []byte, off int64) (int, error) {
 	if n > 0 {
 		f.files.maps.showWrite(f.Node, b[:n], off)
 		f.files.notify(f.Node, linux.IN_MODIFY)
+		f.files.process.enforceFileLimits() // this may be its last call, or one that copies gigabytes
 	}
 	return n, err
 }
@@ -260,6 +261,9 @@ func truncatePath(c *call, n *vfs.Node) (int64, error) {
 }
 
 func truncateDescriptor(c *call) (int64, error) {
+	if s, ok := c.lookUp(c.int32(0)).(*outputStream); ok && s.isDevice {
+		return 0, nil // the Antithesis SDK before v0.8.0 discards all assertions if this fails
+	}
 	f, err := c.openFile(0, linux.EINVAL)
 	switch {
 	case err != nil:

@@ -154,7 +154,8 @@ func (c *call) pages() (volume.Extent, error) {
 // mappedPages is pages for calls that fail unless the process has all of the range.
 func (c *call) mappedPages() (volume.Extent, error) {
 	r, err := c.pages()
-	if err == nil && (uint64(r.End) > c.memory.Size() || c.files.maps.free.Count(r) > 0) {
+	_, exists := c.memory.Bytes(uint64(r.Off), uint64(r.End-r.Off))
+	if err == nil && (!exists || c.files.maps.free.Count(r) > 0) {
 		return r, linux.ENOMEM
 	}
 	return r, err

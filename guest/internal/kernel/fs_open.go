@@ -41,7 +41,7 @@ func (c *call) open(arg pathArgument, flags, mode uint32) (int64, error) {
 		return 0, err
 	}
 	if device := c.exec.Devices[name]; device != nil {
-		return c.install(newOutputStream(device()), flags&linux.O_CLOEXEC != 0)
+		return c.install(c.openDevice(device()), flags&linux.O_CLOEXEC != 0)
 	}
 	if !c.hasFreeDescriptor() {
 		return 0, linux.EMFILE

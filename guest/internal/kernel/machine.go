@@ -17,6 +17,8 @@ type Config struct {
 
 	Aliases map[string][]sim.NodeID // names with the addresses of several machines
 
+	DiskLimit, SharedMemoryLimit int64 // bytes of vfs.Usage beyond which a process ends with Overflow; 0 means no limit
+
 	// The following may be nil.
 	Contact      func(peer sim.NodeID) // the program has connected to another node, or has received a datagram from one
 	LoopbackOnly func(port uint16)     // another node was turned away at a port that is bound to a loopback address

@@ -162,12 +162,30 @@ func (s *inputStream) stat() linux.Stat {
 // outputStream is a pipe to the host that is never full: standard output, standard error, or one of Exec.Devices.
 type outputStream struct {
 	description
-	to io.Writer
+	to       io.Writer
+	isDevice bool
+	counted  bool // in Process.devices
 }
 
 func newOutputStream(to io.Writer) *outputStream {
-	return &outputStream{description{flags: linux.O_WRONLY}, to}
+	return &outputStream{description: description{flags: linux.O_WRONLY}, to: to}
 }
+
+func (p *Process) openDevice(to io.Writer) *outputStream {
+	p.devices++
+	return &outputStream{description: description{flags: linux.O_WRONLY}, to: to, isDevice: true, counted: true}
+}
+
+// dropRefusedDevice follows a call that has failed. If it was one on a device, the program may have given up writing there.
+func (c *call) dropRefusedDevice() {
+	if s, ok := c.lookUp(c.int32(0)).(*outputStream); ok && s.counted && c.used == s.state() {
+		s.counted = false
+		c.devices--
+	}
+}
+
+// CountWorkingDevices returns how often the process has opened one of Exec.Devices without a call on it failing since.
+func (p *Process) CountWorkingDevices() int { return p.devices }
 
 func (s *outputStream) write(b []byte) (int, error) { return s.to.Write(b) }
 func (s *outputStream) poll() linux.Events          { return linux.POLLOUT }

@@ -9,7 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
-// Memory is the address space of a process.
+// Memory is the address space of a process. It consists of whole pages, which need not be contiguous.
 type Memory interface {
 	// Bytes returns the memory at an address, or false if the process has none there. The slice stays valid until the process ends.
 	Bytes(address, length uint64) ([]byte, bool)
@@ -46,6 +46,7 @@ type Process struct {
 	files       *processFiles
 	signals     signalState
 	timers      []*timerFile
+	devices     int // opens of Exec.Devices, less those on which a call has failed
 	settings    settings
 
 	clock   time.Duration // a time of Elapsed, which may be ahead of the simulation's

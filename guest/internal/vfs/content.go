@@ -50,6 +50,7 @@ func (n *Node) WriteAt(b []byte, off int64, whenFull volume.WhenFull) (int, erro
 		return 0, err
 	}
 	count, err := n.file.Write(b[:min(int64(len(b)), MaxSize-off)], off, whenFull)
+	n.Mount.fs.growth[n.Mount.Kind] += int64(count)
 	if err == nil {
 		n.noteModified()
 	}

@@ -41,6 +41,7 @@ type FS struct {
 
 	config Config
 	mounts uint64
+	growth Usage // since the latest measurement: the bytes written, and a page for each change
 }
 
 // Mount is a part of the tree with a storage of its own. Links and renames do not cross mounts.

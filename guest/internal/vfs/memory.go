@@ -46,6 +46,8 @@ func (f *memoryFile) Size() int64                    { return f.size }
 func (f *memoryFile) Extents() volume.Extents        { return f.extents }
 func (f *memoryFile) Allocate(volume.Extent) error   { return nil }
 
+func (f *memoryFile) StoredBytes() int64 { return int64(len(f.pages)) * linux.PageSize }
+
 func (f *memoryFile) StartSync(volume.Scope, sim.Timer) { panic("vfs: a sync of a file in memory") }
 
 func (f *memoryFile) ReadAt(p []byte, off int64) (int, error) {

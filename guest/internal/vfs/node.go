@@ -206,6 +206,7 @@ func (n *Node) IsProvided() bool { return n.file == nil }
 
 // prepareChange copies a file that the host provides to its volume, after the directories above it.
 func (n *Node) prepareChange() error {
+	n.Mount.fs.growth[n.Mount.Kind] += linux.PageSize
 	switch {
 	case n.Mount.Kind == Virtual:
 		return linux.EPERM

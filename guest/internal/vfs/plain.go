@@ -155,3 +155,5 @@ func (f *plainFile) StartSync(scope volume.Scope, done sim.Timer) {
 		f.file.StartSync(scope != volume.NoNames, done)
 	}
 }
+
+func (f *plainFile) StoredBytes() int64 { return f.Size() }
