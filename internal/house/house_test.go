@@ -164,6 +164,7 @@ var rules = []rule{
 	{pkg: "tools/cross", ours: "guest/build guest/world"},
 	{pkg: "tools/bench", ours: "internal/cmdline internal/collect internal/preempt nemesis netsim sim"},
 	{pkg: "internal/house"},
+	{pkg: "internal/testtier"},
 	{pkg: "internal/docs"},
 	{pkg: "internal/compat", ours: "cli"}, // its tests are of programs
 	{pkg: "internal/mutants", ours: "sim internal/collect", others: "golang.org/x/tools"},
