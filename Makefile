@@ -6,41 +6,37 @@ GO       ?= go
 FUZZTIME ?= 10s
 SEEDS    ?= 1-10000
 
-.PHONY: test long compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld \
+.PHONY: test long all-tests module-tests compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld \
 	reach accept shots examples workflows nightly cross-examples found exhaustive stories benchmarks-run archive follow-archive
 
-# The longest tests: those with very large inputs,
-longest := AMillionOperations MillionSteps LongRunsAreServedByParts StepsOfLargeClustersCostNoMore LongPartitions TwentyClients FortyClients \
-	LongSwaps WatchdogHasPatienceWithLargeRuns
-# with very many runs or histories,
-longest += ExportsAreJudgedAlike PassAgreesWithTheSearch OnceAgreesWithTheSearch QueueIsSound TransactionsOfStores RegisterTransactionsOfStores \
-	WhatWorksIsValid RightNodesAreNotAccused TheSumIsThatOfOneSweep
-# that compare studies with published figures and formulas,
-longest += EpidemicAgreesWithTheTables OrdersDifferUnderOverload QueuesAreAsInTheory PaymentsAreIsolated OneFeeLogIsAKnee SwimDetectionTime \
-	RoundsFollowTheLaws
-# that run all scenarios again,
-longest += Catalogue CatalogueFaultsAreUniform WordsAreAboutFacts MessagesAreNotChanged LookingChangesNothing LogViewOfEachModel FactsAreStated \
-	NothingHoldsOfNothing RemovingAFaultDisturbsNoDraw ViewsOfRecordings TenTimesTheWork
-# that drive a browser,
-longest += FailureInBrowser HostilePairIsText HostileContentIsText OnePage DarkAndPrint PageReadsAsGo StepsThatAreAskedFor ServedWindows
-# and that build many programs, such as the commands in the docs:
-longest += ConsoleBlocks ExploreFindsRaftMutants MutantsOfAnotherModule CodeCoverageOfAModel Outside StoriesOfFoundBugs
-LONGEST := Test($(shell tr ' ' '|' <<<'$(longest)'))
-
-# test runs all tests but the longest and those of compat; long runs the longest. A higher GOGC saves a third of their time. Some
-# packages mostly wait for a browser or a child process, so at least four run at once, the slowest first. Scenarios run 40 seeds in
-# test and 200 in long, which is enough to demand every "sometimes".
-test long: export GOGC = 400
-test: export SEEDBED_SEEDS ?= 1-40
-test: at_once := $(shell [ "$$(getconf _NPROCESSORS_ONLN)" -ge 4 ] || echo -p=4)
+# Slow tests carry a mark of package internal/testtier. test runs the unmarked tests, long those marked Long, and all-tests every
+# test, with fresh seeds for the property tests. A higher GOGC saves a third of their time. Scenarios run 10 seeds in test and
+# otherwise 200, which is enough to demand every "sometimes".
+GOTEST   = CGO_ENABLED=0 GOGC=400 $(GO) test -vet=off -timeout 90m
+PACKAGES = $$($(GO) list ./... | grep -v /internal/compat$$)
+test: export SEEDBED_SEEDS ?= 1-10
 test:
-	CGO_ENABLED=0 $(GO) vet ./...
-	CGO_ENABLED=0 $(GO) test -vet=off -timeout 40m $(at_once) -skip '^$(LONGEST)$$' ./scenarios ./cli ./report ./checkers ./guest/... \
-		$$($(GO) list ./... | grep -v /internal/compat$$)
-long: packages = $(sort $(dir $(shell grep -rlE '^func $(LONGEST)\b' --include='*_test.go' --exclude-dir=realworld --exclude-dir=testdata .)))
+	SEEDBED_TEST_TIER=quick $(GOTEST) $(PACKAGES)
+
+# long selects its tests by name, so that it does not repeat the quick ones. The docs take longest, so they start first.
+long: files = $(shell grep -rlF 'testtier.Long(' --include='*_test.go' --exclude-dir={realworld,testdata,compat,scenarios} .)
+long: names = $(shell awk -F '[ (]' '/^func / { name = $$2 } /testtier\.Long/ { print name }' $(files) | sort -u | paste -sd '|' -)
 long:
-	CGO_ENABLED=0 $(GO) test -vet=off -timeout 40m -run '^$(LONGEST)$$' ./internal/docs/ $(packages)
-	CGO_ENABLED=0 $(GO) test -vet=off -timeout 40m -skip '^$(LONGEST)$$' ./scenarios
+	@SEEDBED_TEST_TIER=long $(GOTEST) -run '^($(names))$$' ./internal/docs/ $(sort $(dir $(files)))
+	SEEDBED_TEST_TIER=long $(GOTEST) ./scenarios/...
+
+all-tests: export RAPID_SEED ?= 0
+all-tests: export SEEDBED_TEST_TIER = nightly
+all-tests: accept module-tests
+	$(GOTEST) -count=1 $(PACKAGES)
+
+# The tests of the other modules.
+module-tests:
+	$(GO) -C sdk vet -tags seedbed
+	$(GO) -C sdk test
+	$(GO) -C realworld/engines test ./client ./store
+	$(GO) -C realworld/etcdraft test
+	$(GO) -C realworld/template test
 
 # Both releases keep working: programs, command lines, JSON and files.
 compat:
@@ -103,7 +99,7 @@ vulnerabilities:
 RACE ?= ./...
 race:
 	@if command -v "$$($(GO) env CC)" >/dev/null; then \
-		set -x; SEEDBED_SEEDS=1-4 CGO_ENABLED=1 $(GO) test -race -short -timeout 40m -skip '^$(LONGEST)$$' $(RACE); \
+		set -x; SEEDBED_TEST_TIER=quick SEEDBED_SEEDS=1-4 CGO_ENABLED=1 $(GO) test -race -short -timeout 40m $(RACE); \
 	elif [ "$$CI" = true ]; then \
 		echo "race: the race detector needs a C compiler, and there is none" >&2; exit 1; \
 	else \

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
@@ -42,6 +43,7 @@ func put(t *testing.T, l ledger, e *Entry) {
 
 // Every ledger does the same.
 func TestLedgers(t *testing.T) {
+	testtier.Long(t)
 	withEachLedger(t, func(t *testing.T, again func() (ledger, error)) {
 		l, err := again()
 		require.NoError(t, err)
@@ -91,6 +93,7 @@ func TestLedgers(t *testing.T) {
 
 // The campaigns also create the ledger at the same time.
 func TestCampaignsOnOneLedgerAddUp(t *testing.T) {
+	testtier.Long(t)
 	withEachLedger(t, func(t *testing.T, open func() (ledger, error)) {
 		const campaigns, rounds = 4, 20
 		var running sync.WaitGroup

@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/results"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
@@ -102,6 +103,7 @@ func runCampaign(t *testing.T, connect func() *queue, edit func(p *results.Part)
 }
 
 func TestMessagesAboveTheSizeLimitArrive(t *testing.T) {
+	testtier.Long(t)
 	connect := foreignServer(t, "max_payload: 2048", "")
 	c, err := runWithLargeResults(t, connect)
 	require.NoError(t, err)
@@ -129,17 +131,20 @@ func TestMessagesAboveTheSizeLimitArrive(t *testing.T) {
 }
 
 func TestAMessageThatCannotBeStoredEndsTheCampaign(t *testing.T) {
+	testtier.Long(t)
 	_, err := runWithLargeResults(t, foreignServer(t, "max_payload: 2048", "max_streams: 3"))
 	assert.ErrorContains(t, err, "raft/deposed, seeds 1-4: cannot store answers: a message of ")
 	assert.ErrorContains(t, err, "raise the server's max_payload")
 }
 
 func TestAMisconfiguredScenarioEndsTheCampaign(t *testing.T) {
+	testtier.Long(t)
 	_, err := runCampaign(t, foreignServer(t, "", ""), func(p *results.Part) { p.Tally.Err = errors.New("no such field") })
 	assert.EqualError(t, err, "raft/deposed, seeds 1-4: no such field")
 }
 
 func TestStreamsKeepTheOperatorsConfiguration(t *testing.T) {
+	testtier.Long(t)
 	connect := foreignServer(t, "", "max_file: 64MB, max_bytes_required: true")
 	q := connect()
 	_, err := openLedger(t.Context(), "", q.js)

@@ -18,6 +18,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // writeCertificate writes a self-signed certificate for some names, and its key.
@@ -47,6 +49,7 @@ func connectEncrypted(a address) error {
 }
 
 func TestAServerBeyondLoopbackIsVerifiedByItsToken(t *testing.T) {
+	testtier.Long(t)
 	local, err := serverOptions(t.TempDir(), anyLoopbackPort, "secret", nil)
 	require.NoError(t, err)
 	assert.Nil(t, local.TLSConfig)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 )
 
 func TestBank(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -281,6 +282,7 @@ func realistic(seed uint64, n, clients, unknown int, inputs func(r *rand.Rand, i
 // TestRealistic holds the searches to what makes them fast: most valid histories take the greedy one alone, and the others
 // and those with a slip are far from the budget.
 func TestRealistic(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct {
 		ops, unknown int
 		model        Model

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -481,6 +482,7 @@ func TestContradictionsOfLongLogs(t *testing.T) {
 
 // TestWhatContradictsItselfIsNoLog holds decideLog to the search.
 func TestWhatContradictsItselfIsNoLog(t *testing.T) {
+	testtier.Long(t)
 	model := LogModel()
 	model.decide = nil
 	found := make(map[string]int)

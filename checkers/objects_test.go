@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -63,6 +64,7 @@ func objectLoad(seed uint64, n, clients int, choose func(r *rand.Rand, client in
 // TestLockAgreesWithTheSearch judges small histories in both ways. Clients end with an operation of unknown outcome, as in
 // Jepsen, or go on.
 func TestLockAgreesWithTheSearch(t *testing.T) {
+	testtier.Long(t)
 	found := make(map[string]int)
 	for seed := range tries(20_000) {
 		holder, holds := -1, make([]bool, 3)
@@ -161,6 +163,7 @@ func setLoad(seed uint64, n, spoilt int) []*sim.Op {
 }
 
 func TestSetsAgreeWithTheSearch(t *testing.T) {
+	testtier.Long(t)
 	found := make(map[string]int)
 	for seed := range tries(20_000) {
 		ops := setLoad(seed, 4+int(seed%10), int(seed%3))
@@ -237,6 +240,7 @@ var queueModel = Model{Name: "a queue", Init: "", Step: func(state, input, outpu
 
 // TestQueueIsSound holds that queues which work are valid, and that what is called invalid is not linearizable.
 func TestQueueIsSound(t *testing.T) {
+	testtier.Long(t)
 	found := make(map[string]int)
 	queueModel := queueModel
 	queueModel.Budget = 10_000

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -64,6 +65,7 @@ func (d *pageData) shown() string {
 
 // A page never says less than the verdict: of what is valid all operations are in one order, of what is not no order has all.
 func TestPageOfAnyHistory(t *testing.T) {
+	testtier.Long(t)
 	seen := map[Verdict]int{}
 	for name, c := range map[string]struct {
 		model Model

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -118,6 +119,7 @@ func inOrder(s *search, order []int) bool {
 
 // TestPassAgreesWithTheSearch judges small histories in all ways.
 func TestPassAgreesWithTheSearch(t *testing.T) {
+	testtier.Long(t)
 	for name, c := range map[string]struct {
 		model Model
 		gen   func(t *rapid.T) []*sim.Op
@@ -143,6 +145,7 @@ func TestPassAgreesWithTheSearch(t *testing.T) {
 
 // TestPassAgreesOnSwaps is about histories that work but for outputs that have changed places.
 func TestPassAgreesOnSwaps(t *testing.T) {
+	testtier.Long(t)
 	found := make(map[string]int)
 	for seed := range tries(5000) {
 		ops := casLoad(seed, 8+int(seed%8), 3, int(seed%5), 2+int(seed%4))
@@ -157,6 +160,7 @@ func TestPassAgreesOnSwaps(t *testing.T) {
 
 // TestLongSwaps judges long histories with many unknown outcomes, of which one search after another runs out of its budget.
 func TestLongSwaps(t *testing.T) {
+	testtier.Long(t)
 	m := CASRegisterModel()
 	m.Budget = 1e6
 	ops := casLoad(1, 20_000, 5, 59, 5)

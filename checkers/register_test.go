@@ -8,11 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // TestOnceAgreesWithTheSearch judges registers of few values and several clients at a time, in all ways.
 func TestOnceAgreesWithTheSearch(t *testing.T) {
+	testtier.Long(t)
 	found := make(map[string]int)
 	for seed := range tries(20_000) {
 		clients, values := 2+int(seed%5), 2+int(seed/5%3)
@@ -56,6 +58,7 @@ func TestOnceAgreesWithTheSearch(t *testing.T) {
 // TestTwentyClients judges one register of few values that twenty clients use at a time, where a search that goes back and
 // forth does not come to an end.
 func TestTwentyClients(t *testing.T) {
+	testtier.Long(t)
 	for _, swaps := range []bool{false, true} {
 		for seed := range tries(100) {
 			load := func() []*sim.Op {
@@ -110,6 +113,7 @@ func TestRegistersThatBegin(t *testing.T) {
 // TestFortyClients judges keys and logs that work, as forty clients of a replicated service leave them behind: values of their
 // own, and many unknown outcomes that stay possible for ever. Then some reads are spoilt.
 func TestFortyClients(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct {
 		model        Model
 		ops, clients int // on one key, or one log

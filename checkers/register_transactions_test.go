@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -43,6 +44,7 @@ func registerTxns(ops []*sim.Op) []*sim.Op {
 
 // TestRegisterTransactionsOfStores judges stores of all levels: nothing is found that theirs allows, and what it does not, is.
 func TestRegisterTransactionsOfStores(t *testing.T) {
+	testtier.Long(t)
 	for _, mode := range storeModes {
 		if mode.level < ReadCommitted {
 			continue // what lists make of it is another mistake than what registers do
@@ -73,6 +75,7 @@ func TestRegisterTransactionsOfStores(t *testing.T) {
 
 // TestRegisterTransactionsAgainstAllOrders holds small histories of any kind against all orders that there are.
 func TestRegisterTransactionsAgainstAllOrders(t *testing.T) {
+	testtier.Long(t)
 	found := make(map[string]int)
 	for seed := range tries(20_000) {
 		ops := anyRegisterTxns(rand.New(rand.NewPCG(seed, 18)))

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -143,6 +144,7 @@ func (s *txnStore) finish(x *storeTxn) {
 }
 
 func TestTransactionsOfStores(t *testing.T) {
+	testtier.Long(t)
 	for _, m := range storeModes {
 		t.Run(m.name, func(t *testing.T) {
 			const runs = 50
@@ -192,6 +194,7 @@ func TestSerialTransactions(t *testing.T) {
 
 // TestTransactionsAgainstOracle compares verdicts on small histories with those of trying all orders.
 func TestTransactionsAgainstOracle(t *testing.T) {
+	testtier.Long(t)
 	n := 10_000
 	if testing.Short() {
 		n = 2000

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -64,6 +65,7 @@ func registerLoad(seed uint64, n, clients, spoilt int) []*sim.Op {
 
 // TestZonesAgreeWithTheSearch decides small registers in both ways.
 func TestZonesAgreeWithTheSearch(t *testing.T) {
+	testtier.Long(t)
 	m := RegisterModel()
 	m.decide = nil
 	found := make(map[string]int)
@@ -122,6 +124,7 @@ func TestZonesNamePhantoms(t *testing.T) {
 
 // TestLongPartitions judges a million operations on one register, of which one in the middle is stale.
 func TestLongPartitions(t *testing.T) {
+	testtier.Long(t)
 	ops := registerLoad(1, 1_000_000, 5, 0)
 	require.Equal(t, Valid, Linearizable(RegisterModel(), ops).Verdict)
 	m := RegisterModel()

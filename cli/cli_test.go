@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/measure"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -41,6 +42,7 @@ func TestMain(m *testing.M) {
 // TestScripts runs the command in processes of its own. "exits CODE COMMAND…" is an exec that must end with that code.
 // "field NAME FILE FILE" compares a field of the first object in two files of JSON. UPDATE=1 rewrites the expected texts.
 func TestScripts(t *testing.T) {
+	testtier.Long(t)
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true, UpdateScripts: os.Getenv("UPDATE") != "",
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "field": field},

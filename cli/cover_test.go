@@ -10,9 +10,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestCodeCoverageOfAProgram(t *testing.T) {
+	testtier.Long(t)
 	s := newProgramSession(t, "seedbed.yaml")
 	file := filepath.Join(t.TempDir(), "new", "cover.out")
 	sweep := func(code int, flags ...string) string {
@@ -41,6 +44,7 @@ func TestCodeCoverageOfAProgram(t *testing.T) {
 }
 
 func TestCodeCoverageOfAModel(t *testing.T) {
+	testtier.Long(t)
 	dir, program := t.TempDir(), filepath.Join(t.TempDir(), "pong")
 	outsideModule(t, dir)
 	writeScenario := func(text string) {

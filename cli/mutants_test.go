@@ -10,10 +10,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // TestMutantsOfAnotherModule builds a command line in a module of its own, with mutants beside its only package, and lets it look for them.
 func TestMutantsOfAnotherModule(t *testing.T) {
+	testtier.Long(t)
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("no go command here: ", err)
 	}

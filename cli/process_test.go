@@ -19,12 +19,14 @@ import (
 
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // TestOutsideModule builds a command line in a module of its own, as docs/tutorials/adding-a-model.md tells, without the network.
 func TestOutsideModule(t *testing.T) {
+	testtier.Long(t)
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("no go command here: ", err)
 	}
@@ -167,6 +169,7 @@ func many() *harness.Scenario {
 
 // TestKilled kills sweeps while they write, at any time. What is there is whole: a folder of plans.
 func TestKilled(t *testing.T) {
+	testtier.Long(t)
 	dir := filepath.Join(t.TempDir(), "kept")
 	found := func() int {
 		files, err := filepath.Glob(filepath.Join(dir, "*.json"))
@@ -192,6 +195,7 @@ func TestKilled(t *testing.T) {
 
 // TestKilledAfterPrinting kills a sweep as soon as it has printed where its first finding is.
 func TestKilledAfterPrinting(t *testing.T) {
+	testtier.Long(t)
 	dir := filepath.Join(t.TempDir(), "kept")
 	sweep := exec.Command(program(t, "seedbed-many"), "sweep", "--seeds", "1-40", "--findings", dir)
 	stdout, err := sweep.StdoutPipe()
@@ -219,6 +223,7 @@ func hangs() *harness.Scenario {
 
 // TestHangs waits for the watchdog to end a process. It takes as long as a run may go without a step.
 func TestHangs(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	for _, line := range []string{"run toy/hangs --seed 1", "sweep toy/hangs --seeds 1-2"} {
 		t.Run(line, func(t *testing.T) {
@@ -278,6 +283,7 @@ func (full) Write([]byte) (int, error) { return 0, errors.New("no space") }
 
 // TestCatalogue runs what cmd/seedbed runs.
 func TestCatalogue(t *testing.T) {
+	testtier.Long(t)
 	t.Chdir(t.TempDir())
 	var stdout, stderr bytes.Buffer
 	code := cli.Run([]string{"sweep", "--seeds", "1", "-v"}, &stdout, &stderr, scenarios.Catalogue())

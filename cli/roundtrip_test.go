@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -80,6 +81,7 @@ func (n *staleStore) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 // TestExportsAreJudgedAlike exports the histories of runs, and has each judged as a foreign one: what the scenario says of
 // it itself is what comes of that, of what is right and of what is wrong.
 func TestExportsAreJudgedAlike(t *testing.T) {
+	testtier.Long(t)
 	registry := harness.NewRegistry(append(scenarios.Catalogue().All(), staleKV)...)
 	for _, c := range []struct {
 		scenario, model string
@@ -175,6 +177,7 @@ func seedbed(t *testing.T, r *harness.Registry, out any, args ...string) {
 
 // TestExplain tells the story of operations that contradict each other, as text and as JSON, and none of a valid run.
 func TestExplain(t *testing.T) {
+	testtier.Long(t)
 	registry := harness.NewRegistry(append(scenarios.Catalogue().All(), staleKV)...)
 	var out, stderr bytes.Buffer
 	seed, code := 0, 0

@@ -11,9 +11,11 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestStacks(t *testing.T) {
+	testtier.Long(t)
 	program := Program{Open: func(file string, progress io.Writer) (*harness.Scenario, error) {
 		w, err := world.Read(file)
 		if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 )
@@ -46,6 +47,7 @@ func newSpecRegistry(t *testing.T) *harness.Registry {
 
 // The patterns name the cause that docs/bugs gives, and no time or step, so that a plan can be renewed.
 func TestStoriesOfFoundBugs(t *testing.T) {
+	testtier.Long(t)
 	t.Chdir("..")
 	registry := newSpecRegistry(t)
 	for _, bug := range []struct{ plan, cause string }{
@@ -72,6 +74,7 @@ func TestStoriesOfFoundBugs(t *testing.T) {
 }
 
 func TestStoryOfALostWrite(t *testing.T) {
+	testtier.Long(t)
 	s := newProgramSession(t, "seedbed.yaml", powerFailure)
 	page := filepath.Join(t.TempDir(), "page.html")
 	text := checkStory(t, s.run(1, "explain", "--plan", s.file, "--branches", "12", "--report", page))
@@ -110,6 +113,7 @@ func TestStoryOfALostWrite(t *testing.T) {
 }
 
 func TestStoryOfManyFaultsStaysShort(t *testing.T) {
+	testtier.Long(t)
 	var faults []nemesis.Event
 	for i := range time.Duration(50) {
 		at := 100*time.Millisecond + i*10*time.Millisecond
@@ -122,6 +126,7 @@ func TestStoryOfManyFaultsStaysShort(t *testing.T) {
 }
 
 func TestStoryOfAProgramThatKeepsExiting(t *testing.T) {
+	testtier.Long(t)
 	program, err := filepath.Abs("../guest/world/testdata/leader")
 	require.NoError(t, err)
 	spec := filepath.Join(t.TempDir(), "seedbed.yaml")
@@ -150,6 +155,7 @@ func stripCode(t *testing.T, markdown string) (prose []string) {
 }
 
 func TestBugReportOfAProgram(t *testing.T) {
+	testtier.Long(t)
 	s := newProgramSession(t, "hostile.yaml")
 	directory, err := os.Getwd()
 	require.NoError(t, err)

@@ -5,6 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 )
 
 // graph is a run: steps in an order in which they could have happened.

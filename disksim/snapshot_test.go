@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
 	"github.com/seedbed-sim/seedbed/internal/control"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -53,6 +54,7 @@ func crashAndDump(t *testing.T, m *disktest.Machine) (dump string) {
 
 // The subsets of a snapshot's parts must include whatever a random crash leaves, and digests must tell states apart.
 func TestLossesCoverRandomCrashes(t *testing.T) {
+	testtier.Long(t)
 	for workload := range uint64(240) {
 		var modes []disksim.Mode
 		if workload%2 == 0 {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/export"
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 )
 
 // TestReadersAccept has Mermaid's own parser, a reader of EDN, and JavaScript as ShiViz uses it read what is exported of a

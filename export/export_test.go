@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/export"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -243,6 +244,7 @@ func TestOperationsAreTrees(t *testing.T) {
 
 // TestStateOfManyElements has one attribute for elements that share a path.
 func TestStateOfManyElements(t *testing.T) {
+	testtier.Long(t)
 	text := written(t, "otlp", catalogued(t, "olep/one-log", 1))
 	checkOTLP(t, text)
 	require.Regexp(t, `"key":"state\.[^"]*\[…\]","value":\{"stringValue":"[^"]* → [^"]*, [^"]* → `, text)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/export"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/wire"
 	"github.com/seedbed-sim/seedbed/internal/wire/wiretest"
 )
@@ -53,6 +54,7 @@ func dissect(t *testing.T, run export.Run, fields ...string) (packets []map[stri
 }
 
 func TestTsharkAgrees(t *testing.T) {
+	testtier.Long(t)
 	conversations := append(wiretest.Captured(t), wiretest.Script(9))
 	for _, lossy := range []bool{false, true} {
 		r := wiretest.Open(t, wiretest.Run{Conversations: conversations, Seed: 1, Lossy: lossy, Prepare: wiretest.AddDatagrams}.Record(t))

@@ -15,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -69,6 +70,7 @@ func cachedFiles(t *testing.T, dir string) map[string][]byte {
 }
 
 func TestDamagedCacheFilesAreRebuilt(t *testing.T) {
+	testtier.Long(t)
 	p := newCachedProgram(t)
 	require.Equal(t, []string{"hello"}, p.run(t))
 
@@ -108,6 +110,7 @@ func TestDamagedCacheFilesAreRebuilt(t *testing.T) {
 }
 
 func TestEditsDoNotGrowTheCacheBeyondItsLimit(t *testing.T) {
+	testtier.Long(t)
 	p := newCachedProgram(t)
 	t.Setenv(cache.LimitVariable, "1MB") // less than one program
 	require.Equal(t, []string{"hello"}, p.run(t))

@@ -17,12 +17,14 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/suite"
 	"github.com/seedbed-sim/seedbed/guest/world"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 const conformance = "github.com/seedbed-sim/seedbed/guest/testdata/conformance"
 
 // TestConformance runs one suite as a guest and, on Linux, natively. Both must pass every test.
 func TestConformance(t *testing.T) {
+	testtier.Long(t)
 	built, err := build.Build(t.Context(), build.Options{Package: conformance, Tests: true, Stderr: os.Stderr})
 	require.NoError(t, err)
 	program, err := guest.Open(built.File, world.Cache())

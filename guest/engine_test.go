@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/internal/intrinsic"
 	"github.com/seedbed-sim/seedbed/guest/internal/jit"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -45,6 +46,7 @@ func runOnce(p *Program, args ...string) (o outcome) {
 }
 
 func TestOptimizationsKeepRuns(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() {
 		t.Skip("wazero compiles the program twice, which takes minutes under the race detector")
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/internal/pulse"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -98,6 +99,7 @@ func (tr *trial) run(t testing.TB, d time.Duration) []string {
 }
 
 func TestAProgramReachesNothingOfTheMachine(t *testing.T) {
+	testtier.Long(t)
 	t.Setenv("SEEDBED_SECRET", "of the machine")
 	outside := filepath.Join(t.TempDir(), "secret") // the checkout's path may have spaces, which separate the probe's commands
 	require.NoError(t, os.WriteFile(outside, []byte("of the machine"), 0o666))
@@ -204,6 +206,7 @@ func TestASupervisorStartsAProgramAgain(t *testing.T) {
 }
 
 func TestTheEndOfAProgramSaysWhy(t *testing.T) {
+	testtier.Long(t)
 	for deeds, why := range map[string]guest.Ended{
 		"panic=oops": {Code: 2, Why: `panic: oops`},
 		"spin":       {Code: 137, Exhausted: "calls", Why: "it computes without a pause, in main.spin (main.go:"},

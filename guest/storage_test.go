@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -47,6 +48,7 @@ func (r storageRun) output(t *testing.T, seed uint64) (lines []string) {
 }
 
 func TestWhatSurvivesOfFiles(t *testing.T) {
+	testtier.Long(t)
 	const (
 		missing = "read open f: no such file or directory"
 		renamed = "write:t:new fsync:t rename:t:f "

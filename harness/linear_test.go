@@ -13,6 +13,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -184,6 +185,7 @@ func TestLinearPageBands(t *testing.T) {
 
 // A page is a function of the run.
 func TestLinearPageIsCanonical(t *testing.T) {
+	testtier.Long(t)
 	s := ghosts(t)
 	want, _, _ := linearPage(t, s, s.Plan(8), harness.Options{})
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))

@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -55,6 +56,7 @@ func outcomeOf(r harness.Result) outcome {
 }
 
 func TestPrintedPlanReplays(t *testing.T) {
+	testtier.Long(t)
 	eachSeed(t, func(t *testing.T, s *harness.Scenario, seed uint64) {
 		own := s.RunSeed(seed, harness.Options{})
 		text, err := s.Plan(seed).JSON()
@@ -68,6 +70,7 @@ func TestPrintedPlanReplays(t *testing.T) {
 
 // Whoever looks at a run does not change it.
 func TestLookingChangesNothing(t *testing.T) {
+	testtier.Long(t)
 	eachSeed(t, func(t *testing.T, s *harness.Scenario, seed uint64) {
 		plain := s.RunSeed(seed, harness.Options{})
 		require.Zero(t, plain.DeepHash)
@@ -102,6 +105,7 @@ func TestLookingChangesNothing(t *testing.T) {
 
 // A run that is stopped at a step is the beginning of the whole run.
 func TestStoppedRunIsAPrefix(t *testing.T) {
+	testtier.Long(t)
 	eachSeed(t, func(t *testing.T, s *harness.Scenario, seed uint64) {
 		var h hashes
 		whole := s.RunSeed(seed, harness.Options{Observer: &h, Started: func(w *sim.World) { h.world = w }})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -79,6 +80,7 @@ func TestShrink(t *testing.T) {
 
 // The result depends on the plan and the budget, which is kept, and not on the workers.
 func TestShrinkIsAFunction(t *testing.T) {
+	testtier.Long(t)
 	s := crowded()
 	first := failing(t, s, 10)
 	for _, budget := range []int{1, 7, 40, 1000} {

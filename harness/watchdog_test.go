@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/pulse"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -106,6 +107,7 @@ func TestWatchdogTellsWhatHangs(t *testing.T) {
 
 // A large world is built for long, and each node of it counts; and its end takes as much longer to judge as there is to look at.
 func TestWatchdogHasPatienceWithLargeRuns(t *testing.T) {
+	testtier.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		const nodes = 200_000
 		s := calls("toy/large", func(sim.Env) {})

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/topic"
 )
 
@@ -359,6 +360,7 @@ func (b *broker) end(kind string, c *consumer) {
 
 // TestABrokerThatWorksIsValid finds no fault with histories in which everything happens that may.
 func TestABrokerThatWorksIsValid(t *testing.T) {
+	testtier.Long(t)
 	seeds := uint64(1000)
 	if testing.Short() {
 		seeds /= 10
@@ -380,6 +382,7 @@ func TestABrokerThatWorksIsValid(t *testing.T) {
 // TestABrokerThatDoesNotWork has a mistake in each history, which is found by its name in most, and by no name that does not
 // follow from it.
 func TestABrokerThatDoesNotWork(t *testing.T) {
+	testtier.Long(t)
 	const seeds = 40
 	for _, c := range []struct {
 		mistake string

@@ -24,6 +24,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/internal/race"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -36,6 +37,7 @@ func check(t testing.TB, model, text string, o Options) (*History, checkers.Resu
 // TestPorcupinesOwnData reads the histories of Porcupine's tests where the go command keeps them, and their labels out of
 // those tests.
 func TestPorcupinesOwnData(t *testing.T) {
+	testtier.Long(t)
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
 	require.NoError(t, err)
 	dir := strings.TrimSpace(string(out))
@@ -241,6 +243,7 @@ func TestOneHistoryInAllForms(t *testing.T) {
 
 // TestBadFiles get an error that names the line and says what would be right.
 func TestBadFiles(t *testing.T) {
+	testtier.Long(t)
 	const w = "{:type :invoke, :process 0, :f :write, :value 1}\n"
 	for _, c := range []struct{ name, model, text, want string }{
 		{"empty", "register", "", "it is empty; a history has at least one entry"},
@@ -391,6 +394,7 @@ func writeLoad(w io.Writer, form string, n int) {
 
 // TestAMillionOperations reads them in little memory.
 func TestAMillionOperations(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() || race.On {
 		t.Skip("long")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // working is an operation on something that works: apply does it, in an instant, and returns what its completion tells; ""
@@ -77,6 +78,7 @@ func worked(r *rand.Rand, n int, next func(process int) working) string {
 
 // TestWhatWorksIsValid holds that no model finds fault with something that works.
 func TestWhatWorksIsValid(t *testing.T) {
+	testtier.Long(t)
 	seeds := uint64(1000)
 	if testing.Short() {
 		seeds /= 10

@@ -13,6 +13,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -29,6 +31,7 @@ func boot(s sim.Storage) sim.Disk { return disktest.NewMachine(s).Boot() }
 // A node cannot tell a folder from a simulated disk: whatever it does, both answer the same. Nor can it after the process has ended, if the
 // simulated machine has lost nothing.
 func TestADiskIsAsInASimulation(t *testing.T) {
+	testtier.Long(t)
 	folders := t.TempDir()
 	runs := 0
 	rapid.Check(t, func(t *rapid.T) {

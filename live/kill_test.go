@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/live"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/wal"
@@ -77,18 +78,20 @@ func TestMain(m *testing.M) {
 }
 
 func TestWhatIsSyncedSurvivesKill(t *testing.T) {
+	testtier.Long(t)
 	folder, address := t.TempDir(), freeAddress(t)
 	var safe atomic.Int64
 	start(t, live.Config{
 		Nodes: []sim.NodeID{2}, New: func(sim.NodeID) sim.Node { return listener{safe: &safe} },
 		Transport: &live.TCP{Addresses: map[sim.NodeID]string{2: address}, Logf: t.Logf},
 	})
+	random := rand.New(rand.NewPCG(1, 1))
 	for range 8 {
 		child := exec.Command(os.Args[0], folder)
 		child.Env = append(os.Environ(), writerTo+"="+address)
 		child.Stderr = os.Stderr
 		require.NoError(t, child.Start())
-		enough := safe.Load() + 1 + rand.Int64N(100)
+		enough := safe.Load() + 1 + random.Int64N(100)
 		require.Eventually(t, func() bool { return safe.Load() >= enough }, time.Minute, 100*time.Microsecond)
 		require.NoError(t, child.Process.Kill())
 		_ = child.Wait() // it says how it was killed

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -67,6 +68,7 @@ func some[T any](t *rapid.T, list []T, most int) (few []T) {
 
 // What a failure needs is what is left, in few runs.
 func TestShrinkLeavesWhatIsNeeded(t *testing.T) {
+	testtier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		p := shrinkable().Draw(rapid.Uint64().Draw(t, "seed"))
 		n := &needs{faults: some(t, p.Faults, 3), ops: some(t, p.Ops, 3), nodes: 1}
@@ -119,6 +121,7 @@ func TestShrinkCutsWhatComesTooLate(t *testing.T) {
 
 // A search without patience returns what it has.
 func TestShrinkWithoutPatience(t *testing.T) {
+	testtier.Long(t)
 	p := shrinkable().Draw(77)
 	require.Equal(t, p, p.Shrink(time.Second, func([]Plan) (int, time.Duration) { return -1, 0 }))
 }

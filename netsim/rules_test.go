@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -20,6 +21,7 @@ func requireShare(t *testing.T, share sim.PPM, n, hits int) {
 }
 
 func TestShares(t *testing.T) {
+	testtier.Long(t)
 	const n = 100_000
 	for _, share := range []sim.PPM{0, 100, 10_000, 500_000, 990_000, sim.Million} {
 		count := func(link Link, rules ...Rule) (lost, doubled, late int) {

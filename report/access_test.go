@@ -11,6 +11,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -18,6 +19,7 @@ import (
 // TestOnePage uses one page in many ways. Its browser has a language that is no language tag, as some have after a locale such
 // as en_US.UTF-8@posix.
 func TestOnePage(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	call(p, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
 		Source: `Object.defineProperty(Navigator.prototype, "language", {get: () => "en-US@posix"})`,

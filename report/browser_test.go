@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -23,6 +24,7 @@ import (
 )
 
 func TestFailureInBrowser(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	data := failing(t)
 	r := opened(t, data)
@@ -458,6 +460,7 @@ func (p *tab) near(canvas, colour string) int {
 // The page is as dark as the system. On paper there are the diagram as it stands, in light colours, and all of the verdict and
 // the story, whichever tab shows.
 func TestDarkAndPrint(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "dark")
 	data := failing(t)
 	h := opened(t, data).Header()

@@ -7,10 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/chance"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 )
 
 func TestThePageOpensWhereTheChanceJumps(t *testing.T) {
+	testtier.Long(t)
 	data := failing(t)
 	r := opened(t, data)
 	about, err := report.Describe(r)

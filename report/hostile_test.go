@@ -13,6 +13,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/race"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -90,6 +91,7 @@ func (p *tab) refused() {
 }
 
 func TestHostilePairIsText(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	file := hostileTrace(t)
 	a, err := report.NewSide(hostiles[0], file)
@@ -111,6 +113,7 @@ func TestHostilePairIsText(t *testing.T) {
 }
 
 func TestHostileContentIsText(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	about := report.About{
 		Title:    hostiles[1],
@@ -174,6 +177,7 @@ func (p *tab) serve(data []byte, about report.About, watch ...func(r *http.Reque
 
 // A long run comes in parts of a few requests each, and what is not looked at does not come at all.
 func TestLongRunsAreServedByParts(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() || race.On {
 		t.Skip("a long run")
 	}
@@ -221,6 +225,7 @@ func TestLongRunsAreServedByParts(t *testing.T) {
 
 // A part of a run is looked at as the whole is; what is not in it is a link away.
 func TestServedWindows(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	data := failingLate(t)
 	r := opened(t, data)
@@ -279,6 +284,7 @@ func (p *tab) sees(n uint64) bool {
 
 // Steps that are asked for are what is looked at, though whole frames are loaded. What cannot be is answered by what could.
 func TestStepsThatAreAskedFor(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	data := failingLate(t)
 	h := opened(t, data).Header()
@@ -322,6 +328,7 @@ func grouped(n uint64) string {
 }
 
 func TestServedPageInBrowser(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	s := scenario(t, "olep/log")
 	data := record(t, s, s.Plan(3), harness.Options{})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -50,6 +51,7 @@ This violates always "so it is": n2 has v1.
 }
 
 func TestPageOfOtherKindsOfFaults(t *testing.T) {
+	testtier.Long(t)
 	plan, err := nemesis.Plan{Nodes: 3, Duration: 9 * time.Second, Faults: []nemesis.Event{
 		{At: time.Second, Fault: Scorch{nemesis.Target{Node: 2}, []sim.NodeID{1, 3}, 250_000}},
 	}}.JSON()

@@ -19,6 +19,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -47,6 +48,7 @@ func haunted(t *testing.T) harness.Scenario {
 }
 
 func TestLinkLeadsToHistory(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	s := haunted(t)
 	var file bytes.Buffer
@@ -95,6 +97,7 @@ func TestLinkLeadsToHistory(t *testing.T) {
 }
 
 func TestHostileHistoryIsText(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	var ops []*sim.Op
 	add := func(in, out any) {
@@ -136,6 +139,7 @@ func matches(pattern, text string) bool { return regexp.MustCompile(pattern).Mat
 
 // Of a violation of a history the operations that show it are marked, and the end of the last is chosen.
 func TestWitnessesAreMarked(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	s := haunted(t)
 	data := record(t, &s, s.Plan(7), harness.Options{})
@@ -162,6 +166,7 @@ func TestWitnessesAreMarked(t *testing.T) {
 }
 
 func TestVerdictOfAHistory(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	s := haunted(t)
 	s.Judge, s.Linear = func(r *harness.Run) {

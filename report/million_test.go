@@ -11,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/race"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/scenarios"
@@ -55,6 +56,7 @@ func (p *tab) middle(items float64) {
 
 // TestMillionSteps draws a long run. How long that takes is for BenchmarkMillionSteps to tell, since others use the machine.
 func TestMillionSteps(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() || race.On {
 		t.Skip("a long run")
 	}

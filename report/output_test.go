@@ -15,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/logline"
 	"github.com/seedbed-sim/seedbed/internal/runlog"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -52,6 +53,7 @@ func recordOutput(t *testing.T) (data []byte, log []runlog.Entry) {
 }
 
 func TestOutputInBrowser(t *testing.T) {
+	testtier.Long(t)
 	data, log := recordOutput(t)
 	p := newTab(t, "light")
 	const pane = `[data-name=Output] `

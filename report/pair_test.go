@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -25,6 +26,7 @@ func (p *tab) openPair(a, b report.Side, missing []report.Fault, apart []trace.A
 }
 
 func TestPairInBrowser(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	s := scenario(t, "raft/kv")
 	plan := s.Plan(7)
@@ -117,6 +119,7 @@ func TestPairInBrowser(t *testing.T) {
 
 // Recordings that are of different runs say so.
 func TestPairOfStrangers(t *testing.T) {
+	testtier.Long(t)
 	s := scenario(t, "raft/election")
 	var sides [2]report.Side
 	var traces [2]*trace.Reader

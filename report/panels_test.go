@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/models/olep"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -47,6 +48,7 @@ func (p *tab) logs(step uint64) map[string][]shownLog {
 }
 
 func TestPanelsOfRaft(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	s := scenario(t, "raft/kv")
 	plan := s.Plan(3)
@@ -108,6 +110,7 @@ func raftLogs(t *testing.T, p *tab, s *harness.Scenario, plan nemesis.Plan) {
 
 // Every log model has a log view, with what its records are and what is durable.
 func TestLogViewOfEachModel(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	for name, names := range map[string][]string{
 		"arithmetic/active": {"log of"},
@@ -268,6 +271,7 @@ func raftCurves(t *testing.T, p *tab, s *harness.Scenario, plan nemesis.Plan) {
 
 // A value without neighbours shows, though no line goes through it.
 func TestCurveOfLonelyValues(t *testing.T) {
+	testtier.Long(t)
 	s := scenario(t, "raft/kv")
 	plan := s.Plan(1)
 	plan.Ops, plan.Faults = nil, nil // which leaves those at the end, one in a while
@@ -285,6 +289,7 @@ func TestCurveOfLonelyValues(t *testing.T) {
 
 // What consumers have yet to read is a curve for each group and partition.
 func TestLagOfConsumers(t *testing.T) {
+	testtier.Long(t)
 	s := scenario(t, "olep/log")
 	plan := s.Plan(4)
 	next, last := map[string]uint64{}, map[string]uint64{}

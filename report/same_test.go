@@ -11,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -18,6 +19,7 @@ import (
 
 // TestPageReadsAsGo compares each step of real traces.
 func TestPageReadsAsGo(t *testing.T) {
+	testtier.Long(t)
 	p := newTab(t, "light")
 	for _, run := range []struct {
 		name string
@@ -83,6 +85,7 @@ func TestPageReadsAsGo(t *testing.T) {
 // TestPageHasTheConesOfGo compares those of steps that could hardly be a run's: much at one instant, pauses and crashes that
 // end nothing, packets that anything sent.
 func TestPageHasTheConesOfGo(t *testing.T) {
+	testtier.Long(t)
 	const nodes, count = 4, 2000
 	draw := sim.NewStream(1, "cones")
 	kinds := []sim.Kind{

@@ -15,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -87,6 +88,7 @@ func TestAValidRunHasNoStory(t *testing.T) {
 
 // Nor has one that nobody could judge, whatever it says of the property.
 func TestUndecided(t *testing.T) {
+	testtier.Long(t)
 	s := *scenario(t, "raft/kv")
 	s.Judge = func(r *harness.Run) {
 		r.Checks.Add("decided", checkers.Result{Detail: "the budget of 0 steps ran out"})
@@ -401,6 +403,7 @@ The completed run violates eventually "so it is": 0 of 2 are there.
 
 // Every story of the catalogue's demonstrations is short, and ends with the violation.
 func TestStoriesAreShort(t *testing.T) {
+	testtier.Long(t)
 	for _, name := range []string{"raft/deposed", "olep/dual-writes", "olep/last-resource", "olep/read-skew", "disk/naive-lose-unsynced", "disk/naive-wipe"} {
 		s, told := scenario(t, name), 0
 		for seed := uint64(1); seed <= 20 && told < 3; seed++ {

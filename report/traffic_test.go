@@ -11,6 +11,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/wire"
 	"github.com/seedbed-sim/seedbed/internal/wire/wiretest"
 	"github.com/seedbed-sim/seedbed/report"
@@ -51,6 +52,7 @@ func (p *tab) labels() string {
 }
 
 func TestDiagramShowsMessages(t *testing.T) {
+	testtier.Long(t)
 	data := stalled(t)
 	traffic, err := wire.Read(opened(t, data))
 	require.NoError(t, err)
@@ -88,6 +90,7 @@ func TestDiagramShowsMessages(t *testing.T) {
 }
 
 func TestServedPageShowsMessages(t *testing.T) {
+	testtier.Long(t)
 	p, data := newTab(t, "dark"), stalled(t)
 	server := httptest.NewUnstartedServer(nil)
 	handler, err := report.Handler(bytes.NewReader(data), int64(len(data)), report.About{}, server.Listener.Addr().String())

@@ -15,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -26,6 +27,7 @@ const auditSeeds = 8
 // Every invariant checks at least one case in the first harness.MinSeeds seeds of each scenario that registers it,
 // demonstrations included. The audit ignores SEEDBED_SEEDS, so it is equally strict in short and long test runs.
 func TestEveryInvariantChecksACase(t *testing.T) {
+	testtier.Long(t)
 	all := scenarios.Catalogue().All()
 	audits := make([]audit, len(all))
 	for i, s := range all {
@@ -63,6 +65,7 @@ func TestEmptyRunsHaveNoCases(t *testing.T) {
 }
 
 func TestAuditFindsVacuousInvariants(t *testing.T) {
+	testtier.Long(t)
 	const planted = "planted"
 	for _, name := range []string{"raft/kv", "raft/deposed"} { // a sound scenario and a demonstration
 		plant := func(judge func(p *checkers.Property, r *harness.Run)) *harness.Scenario {

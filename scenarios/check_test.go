@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -77,6 +78,7 @@ func TestCheck(t *testing.T) {
 
 // Servers state each fact that a plan may wait for, in some runs; and drawn plans wait for no other.
 func TestFactsAreStated(t *testing.T) {
+	testtier.Long(t)
 	for _, s := range scenarios.Catalogue().All() {
 		unseen := map[string]bool{}
 		waits := slices.Compact(slices.Sorted(slices.Values(s.Space.Facts))) // some have more than their share of the plans

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
@@ -19,6 +20,7 @@ func TestDiskWAL(t *testing.T) { run(t, "disk/wal") }
 // What disks do to files breaks who does not expect it: on disks that do it, and on others never, though as many syncs fail
 // and as many nodes crash there.
 func TestDisksBreakTheNaive(t *testing.T) {
+	testtier.Long(t)
 	const seeds = 200
 	for _, name := range []string{"evicted-pages", "reverted-files", "stale-blocks"} {
 		t.Run(name, func(t *testing.T) {
@@ -48,6 +50,7 @@ func TestDisksBreakTheNaive(t *testing.T) {
 // Each fault of a disk breaks what uses the disk naively: with the fault, and without it never. The write-ahead log under
 // the same fault is never broken, though it was struck as well, and said so where there was something to say.
 func TestDiskFaultsBreakTheNaive(t *testing.T) {
+	testtier.Long(t)
 	const seeds = 60
 	for _, c := range []struct {
 		fault  string

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/scenarios"
@@ -19,6 +20,7 @@ import (
 // Removing a fault leaves all other draws of the network as they were: for every packet, the k-th of its link, that both
 // runs have, over the whole run.
 func TestRemovingAFaultDisturbsNoDraw(t *testing.T) {
+	testtier.Long(t)
 	const plans = 100
 	packets, differ := 0, 0
 	for seed := range uint64(plans) {
@@ -60,6 +62,7 @@ type drawn struct {
 // design, and nothing can strike a node that is out. For a like reason there is a little more at the very beginning, before
 // which no node is down.
 func TestCatalogueFaultsAreUniform(t *testing.T) {
+	testtier.Long(t)
 	var started [10]int
 	all := 0
 	for _, s := range scenarios.Catalogue().All() {

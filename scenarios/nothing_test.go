@@ -9,12 +9,14 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // Nothing holds of servers that hear none of their clients, or are not there.
 func TestNothingHoldsOfNothing(t *testing.T) {
+	testtier.Long(t)
 	clients := func(r *harness.Run) (ids []sim.NodeID) {
 		for id := sim.NodeID(r.Plan.Nodes + 1); int(id) <= r.World.Nodes(); id++ {
 			ids = append(ids, id)

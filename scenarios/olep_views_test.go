@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -15,6 +16,7 @@ func TestOlepViews(t *testing.T) { run(t, "olep/views") }
 
 // A recorded run has the views that it had, as of each record, and each differs from the one before it by what it says.
 func TestViewsOfRecordings(t *testing.T) {
+	testtier.Long(t)
 	for _, name := range []string{
 		"olep/assets", "olep/log", "olep/log-raft", "olep/one-log", "olep/payments", "olep/stream", "olep/views",
 	} {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/simtest"
 )
@@ -115,6 +116,7 @@ func TestOverloadHedgingBudget(t *testing.T)      { run(t, "overload/hedging-bud
 func TestOverloadDefended(t *testing.T)           { run(t, "overload/defended") }
 
 func TestMessagesAreNotChanged(t *testing.T) {
+	testtier.Long(t)
 	t.Setenv("SEEDBED_SEEDS", "1-3")
 	for _, s := range scenarios.Catalogue().All() {
 		simtest.Messages(t, s)

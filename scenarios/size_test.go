@@ -8,12 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
 // Ten times the nodes make more steps, and each step takes no more memory than before: nothing is copied for each node, or
 // looked at for each step. Where a scenario refuses the size, Check says why.
 func TestStepsOfLargeClustersCostNoMore(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() {
 		t.Skip("runs 35 clusters of ten times their size")
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -19,6 +20,7 @@ import (
 
 // Each rule of the words is about something that nodes say, to others or to nobody, and each group of its match is there.
 func TestWordsAreAboutFacts(t *testing.T) {
+	testtier.Long(t)
 	unsaid := rules{}
 	for _, s := range scenarios.Catalogue().All() {
 		if s.Words == nil {

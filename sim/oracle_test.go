@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -457,6 +458,7 @@ const perCheck = 10
 
 // The same where much happens at one instant: each node's own run.
 func TestTheEngineDoesWhatTheContractSaysAtOneInstant(t *testing.T) {
+	testtier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		for range perCheck {
 			p := plans(true).Draw(t, "plan")

@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/simtest"
@@ -95,6 +96,7 @@ var (
 
 // TestOutside is what people see who use simtest in a module of their own.
 func TestOutside(t *testing.T) {
+	testtier.Long(t)
 	o := newOutside(t)
 	t.Run("repeat", func(t *testing.T) { o.repeat(t) }) // it builds the binary for the others
 	t.Run("settings", func(t *testing.T) { o.settings(t) })

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // The test is the program where this is set: so it has processes to kill.
@@ -52,11 +54,17 @@ func (p *process) end() string {
 	return p.out.String()
 }
 
+func TestACampaignRunsItsSeeds(t *testing.T) {
+	out := start(t, t.TempDir(), "campaign", "arithmetic/active", "--seeds", "1-20", "--workers", "1").end()
+	require.Regexp(t, `arithmetic/active +20 .*as expected`, out)
+}
+
 // times are what two sweeps of the same seeds differ in.
 var times = regexp.MustCompile(`(?m)^in .*\n|( +[\d.]+[kMG]?){2}(  +(-|\d+/\d+) |$)`)
 
 // Workers, the server and the coordinator may each end at any moment: the sum is that of one sweep.
 func TestTheSumIsThatOfOneSweep(t *testing.T) {
+	testtier.Long(t)
 	dir := t.TempDir()
 	server := func() *process {
 		return start(t, dir, "campaign", "arithmetic", "--dir", "server", "--workers", "0", "--name", "host")

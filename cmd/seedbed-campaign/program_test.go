@@ -12,10 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/campaign"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // A real program, named by a relative path, is found wrong, fixed and broken again.
 func TestTheFindingOfAProgramFollowsItsEdits(t *testing.T) {
+	testtier.Long(t)
 	dir := t.TempDir()
 	write := func(name, text string) {
 		file := filepath.Join(dir, "app", name)

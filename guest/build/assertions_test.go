@@ -8,9 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestCatalogListsLiveAssertions(t *testing.T) {
+	testtier.Long(t)
 	want := map[string][]string{
 		"Always":    {"literal", "in a range function", "in a type switch", "SDK comparison"},
 		"Sometimes": {"initializer", "first init", "second init", "several lines", "SDK with a type argument", "SDK list"},

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // unpack writes the files of an archive of testdata into a new folder.
@@ -49,6 +50,7 @@ func contents(t *testing.T, dir string) map[string]string {
 
 // TestModulesWithFilesForLinux builds a program each way in which a module can come to it. None changes a file of it.
 func TestModulesWithFilesForLinux(t *testing.T) {
+	testtier.Long(t)
 	t.Setenv("GOFLAGS", "-mod=mod") // would have the go command write go.mod
 	goCommand := func(dir string, args ...string) {
 		c := exec.Command("go", args...)
@@ -116,6 +118,7 @@ func publish(t *testing.T, dir, module, version string) {
 }
 
 func TestOneProgramIsTheSameEverywhere(t *testing.T) {
+	testtier.Long(t)
 	output := func() []byte {
 		t.Setenv("XDG_CACHE_HOME", t.TempDir())
 		dir := unpack(t, "database")
@@ -139,6 +142,7 @@ func TestOneProgramIsTheSameEverywhere(t *testing.T) {
 }
 
 func TestObstacles(t *testing.T) {
+	testtier.Long(t)
 	dir := unpack(t, "obstacles")
 	inspect := func(pkg string) string {
 		found, err := build.Inspect(t.Context(), build.Options{Dir: dir, Package: pkg, Output: filepath.Join(t.TempDir(), "x.wasm")})
@@ -183,6 +187,7 @@ func TestBadInput(t *testing.T) {
 
 // TestAnUnknownRelease builds with releases whose standard library is not as we know it.
 func TestAnUnknownRelease(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct{ file, text, changed, missing string }{
 		{"runtime/mem_wasm.go", "sbrk(n uintptr)", "sbrk(n, m uintptr)", "func sbrk(uintptr) unsafe.Pointer in runtime/mem_wasm.go"},
 		{"runtime/proc.go", "fn := main_main", "var fn = main_main", "fn := main_main in runtime/proc.go"},

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // buildMarkers builds testdata/flags.txtar, which must stay unchanged, and lists which of its marker strings the program has.
@@ -50,6 +51,7 @@ func mustRunGo(t *testing.T, dir string, args ...string) {
 }
 
 func TestGoFlagsAreHonoured(t *testing.T) {
+	testtier.Long(t)
 	dir := unpack(t, "flags")
 	for _, c := range []struct {
 		goflags string
@@ -86,6 +88,7 @@ func TestModfileWithADownloadedModule(t *testing.T) {
 
 // A world builds its program and then reads the file, while another one may build the same package with other flags.
 func TestProgramsWithOtherLinkerFlagsHaveOtherFiles(t *testing.T) {
+	testtier.Long(t)
 	app := filepath.Join(unpack(t, "flags"), "app")
 	one, err := build.Build(t.Context(), build.Options{Dir: app, Ldflags: "-X main.version=1"})
 	require.NoError(t, err)
@@ -120,6 +123,7 @@ func TestModModInTheEnvFileWritesNothing(t *testing.T) {
 }
 
 func TestAWorkspaceWithAVendorDirectory(t *testing.T) {
+	testtier.Long(t)
 	dir := unpack(t, "flags")
 	t.Setenv("GOFLAGS", "")
 	mustRunGo(t, dir, "work", "init", "./app")

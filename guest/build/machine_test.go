@@ -13,11 +13,13 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // TestAProgramFindsAMachine runs a program that uses all that this package adds to the standard library.
 func TestAProgramFindsAMachine(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() {
 		t.Skip("compiles much of the standard library")
 	}

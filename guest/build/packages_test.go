@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestPackages(t *testing.T) {
@@ -21,6 +22,7 @@ func TestPackages(t *testing.T) {
 }
 
 func TestTestsThatCannotBeCompiled(t *testing.T) {
+	testtier.Long(t)
 	dir := unpack(t, "obstacles")
 	for pkg, want := range map[string]string{
 		"./clean": "example.com/obstacles/clean has no tests",

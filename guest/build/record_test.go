@@ -16,6 +16,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/internal/cache"
 	"github.com/seedbed-sim/seedbed/internal/codecover"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // project is a copy of testdata/inputs.txtar, with a cache of its own.
@@ -88,6 +89,7 @@ func TestAnUnchangedProgramIsNotBuilt(t *testing.T) {
 }
 
 func TestChangedFilesAreBuilt(t *testing.T) {
+	testtier.Long(t)
 	p := newProject(t)
 	p.buildProgram()
 	for _, step := range []struct{ script, added, removed string }{
@@ -123,6 +125,7 @@ func TestChangedFilesAreBuilt(t *testing.T) {
 }
 
 func TestChangedTestsAreBuilt(t *testing.T) {
+	testtier.Long(t)
 	p := newProject(t)
 	p.options.Tests = true
 	p.buildProgram()
@@ -133,6 +136,7 @@ func TestChangedTestsAreBuilt(t *testing.T) {
 }
 
 func TestChangedSettingsAreBuilt(t *testing.T) {
+	testtier.Long(t)
 	built := newProject(t)
 	built.buildProgram()
 	for name, change := range map[string]func(p *project){
@@ -158,6 +162,7 @@ func TestChangedSettingsAreBuilt(t *testing.T) {
 }
 
 func TestAChangedToolchainBuildsAgain(t *testing.T) {
+	testtier.Long(t)
 	p := newProject(t)
 	// A release of links, except for the directory of one package.
 	p.runShell(`from=$(go env GOROOT); mkdir go; ln -s "$from"/* go; rm go/src; mkdir go/src; ln -s "$from"/src/* go/src
@@ -173,6 +178,7 @@ func TestAChangedToolchainBuildsAgain(t *testing.T) {
 }
 
 func TestAnotherSeedbedBuildsAgain(t *testing.T) {
+	testtier.Long(t)
 	const dirVariable = "RECORD_TEST_DIR"
 	if dir := os.Getenv(dirVariable); dir != "" {
 		t.Log("up to date:", (&project{T: t, options: Options{Dir: dir}}).isUpToDate())
@@ -193,6 +199,7 @@ func TestAnotherSeedbedBuildsAgain(t *testing.T) {
 }
 
 func TestAnEditDuringABuildLeavesNoRecord(t *testing.T) {
+	testtier.Long(t)
 	p := newProject(t)
 	tools := p.startBuild()
 	listed, err := tools.prepareBuild(t.Context(), p.options)

@@ -13,9 +13,11 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestEachPackageGetsTheClosestTarget(t *testing.T) {
+	testtier.Long(t)
 	dir := unpack(t, "targets")
 	app := filepath.Join(dir, "app")
 	publish(t, filepath.Join(dir, "codec"), "example.com/codec", "v1.0.0")

@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -34,6 +35,7 @@ func shortPlan(s *harness.Scenario, seed uint64, ops int, partitioned bool) neme
 }
 
 func TestHabitsThatMaelstromAllows(t *testing.T) {
+	testtier.Long(t)
 	for _, test := range []struct{ workload, habit string }{
 		{"echo", "service in init"},
 		{"echo", "peers in init"},
@@ -68,6 +70,7 @@ func TestMessagesWaitForADelayedNode(t *testing.T) {
 
 // A plan without operations gets its evidence from the probes, with all clients or with one.
 func TestEmptyPlansAreDecided(t *testing.T) {
+	testtier.Long(t)
 	for _, workload := range workloads {
 		s := cluster(t, workload, "")
 		p := shortPlan(s, 1, 0, true)
@@ -79,6 +82,7 @@ func TestEmptyPlansAreDecided(t *testing.T) {
 }
 
 func TestEachKindOfOperationMustSucceed(t *testing.T) {
+	testtier.Long(t)
 	for _, test := range []struct{ workload, mistake, missing string }{
 		{"broadcast", "refuses broadcast", "broadcast"},
 		{"g-set", "refuses add", "add"},
@@ -109,6 +113,7 @@ func TestEachKindOfOperationMustSucceed(t *testing.T) {
 }
 
 func TestAnswersMustFitMaelstromsSchemas(t *testing.T) {
+	testtier.Long(t)
 	for _, test := range []struct{ workload, mistake, detail string }{
 		{"echo", "extra", `has the field "node", but Maelstrom allows only type, in_reply_to, msg_id, echo`},
 		{"broadcast", "extra in topology", `replied to topology with a message that has the field "node"`},
@@ -186,6 +191,7 @@ func TestShrunkPlansFitTheWorld(t *testing.T) {
 
 // Shrinking moves faults and operations to time zero. The small plan must still fail only because of the bug.
 func TestShrunkPlansPassOnceTheBugIsFixed(t *testing.T) {
+	testtier.Long(t)
 	s := cluster(t, "broadcast", "hasty")
 	r := s.Run(shortPlan(s, 1, 6, true), harness.Options{})
 	small, err := s.Shrink(t.Context(), &r, harness.ShrinkOptions{Workers: 1})

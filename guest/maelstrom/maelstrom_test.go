@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // node is the program of testdata/node, which is compiled once.
@@ -54,6 +55,7 @@ var workloads = []string{
 }
 
 func TestRightNodesAreNotAccused(t *testing.T) {
+	testtier.Long(t)
 	for _, workload := range workloads {
 		t.Run(workload, func(t *testing.T) {
 			s := cluster(t, workload, "")
@@ -73,6 +75,7 @@ func TestRightNodesAreNotAccused(t *testing.T) {
 }
 
 func TestWrongNodesAreFound(t *testing.T) {
+	testtier.Long(t)
 	const seeds = 30
 	for _, test := range []struct{ workload, mistake, property, detail string }{
 		{"broadcast", "hasty", "broadcast keeps its promise", "was acknowledged, but the final read"},
@@ -110,6 +113,7 @@ func TestWrongNodesAreFound(t *testing.T) {
 
 // TestAvailabilityIsWhatWasAsked runs nodes that need n1 for their answers, so that partitions leave some requests unanswered.
 func TestAvailabilityIsWhatWasAsked(t *testing.T) {
+	testtier.Long(t)
 	for _, test := range []struct{ mistake, availability, property string }{
 		{"led", "", ""},
 		{"led", "0.2", ""},

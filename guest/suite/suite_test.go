@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/suite"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 const path = "github.com/seedbed-sim/seedbed/guest/suite/testdata/bank"
@@ -57,6 +58,7 @@ func names(tests []*suite.Test) (list []string) {
 }
 
 func TestTestsFindWhatTheyNeed(t *testing.T) {
+	testtier.Long(t)
 	r := bank(t, "Files|Bubble|Server|Subtests|Example").Run(1)
 	assert.True(t, r.Passed(), "%s", r.Report())
 	assert.Len(t, r.Tests, 7)
@@ -87,6 +89,7 @@ func TestASeedRepeatsAllTests(t *testing.T) {
 }
 
 func TestSomeOrdersShowAMistake(t *testing.T) {
+	testtier.Long(t)
 	failed := 0
 	const seeds = 40
 	for seed := range uint64(seeds) {

@@ -12,9 +12,11 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/internal/cache"
 	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestPreemption(t *testing.T) {
+	testtier.Long(t)
 	built, err := build.Build(t.Context(), build.Options{Package: "./testdata/races", Tests: true, Stderr: os.Stderr})
 	require.NoError(t, err)
 	program, err := guest.Open(built.File, cache.Cache{Dir: cache.Dir()}.Path(cache.MachineCode))

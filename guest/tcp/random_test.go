@@ -15,6 +15,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -192,6 +194,7 @@ func pass(p *sim.Proc, s *Stack, until time.Duration) {
 // Whatever programs and the network do, what is read of a stream is what was written, from its beginning and to its end if both
 // sides lived and were polite. And all of it comes to an end.
 func TestStreamsAreExactUnderFaults(t *testing.T) {
+	testtier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		c := &crowd{t: t, nodes: rapid.IntRange(1, 4).Draw(t, "nodes"), boots: map[sim.NodeID]int{}, until: 30 * time.Second}
 		c.largest = rapid.SampledFrom([]int{20, 2000, 50_000}).Draw(t, "largest")
@@ -218,6 +221,7 @@ func TestStreamsAreExactUnderFaults(t *testing.T) {
 }
 
 func TestOneSeedIsOneRun(t *testing.T) {
+	testtier.Long(t)
 	run := func(seed uint64, copies bool) uint64 {
 		c := &crowd{t: t, nodes: 3, boots: map[sim.NodeID]int{}, until: 20 * time.Second, largest: 20_000}
 		net := netsim.New(seed, netsim.Config{Link: netsim.Link{

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestAProgramSaysWhatMustHold(t *testing.T) {
@@ -30,6 +31,7 @@ func TestAProgramSaysWhatMustHold(t *testing.T) {
 }
 
 func TestAssertionsOfTheAntithesisSDK(t *testing.T) {
+	testtier.Long(t)
 	for said, want := range map[string]struct {
 		failed, detail string
 		held           map[string]bool

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -28,6 +29,7 @@ func openLines(t *testing.T, bug, rest string) *harness.Scenario {
 const linesClient = "clients:\n  program: .\n  operations: [get, put]\n  timeout: 1s\n  args: client"
 
 func TestAClientProgramIsCheckedAndShrunk(t *testing.T) {
+	testtier.Long(t)
 	correct, enabled := openLines(t, "", linesClient), false
 	for seed := range uint64(5) {
 		r := correct.RunSeed(seed, harness.Options{})
@@ -91,6 +93,7 @@ func TestTheClientProgramPerformsActions(t *testing.T) {
 }
 
 func TestMistakesOfAClientProgramAreReported(t *testing.T) {
+	testtier.Long(t)
 	for bug, want := range map[string]string{
 		"panics":  `"the client program keeps running": it exited with code 2 after printing: panic: no connection`,
 		"hangs":   `"clients are served": .*n1: the client program has not returned after 2s; its get does not succeed`,
@@ -108,6 +111,7 @@ func TestMistakesOfAClientProgramAreReported(t *testing.T) {
 }
 
 func TestAPrintedHistoryIsChecked(t *testing.T) {
+	testtier.Long(t)
 	run := func(bug, workload string) harness.Result {
 		s := openLines(t, bug, "workload: {program: ., history: register, "+workload+"}")
 		p := s.Plan(1)

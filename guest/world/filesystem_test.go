@@ -8,9 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestAMissingDirectorySyncNeedsPOSIX(t *testing.T) {
+	testtier.Long(t)
 	buggy := openStore(t, "filesystem: posix\nargs: -skip-dir-sync")
 	failed := findViolation(buggy, 100)
 	require.NotNil(t, failed)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -68,6 +69,7 @@ func assertInOrder(t *testing.T, lines []string, want ...string) {
 }
 
 func TestANodeMayHaveItsOwnProgram(t *testing.T) {
+	testtier.Long(t)
 	w, err := Read("testdata/two-programs/seedbed.yaml")
 	require.NoError(t, err)
 	s := openWithOutput(t, w)
@@ -89,6 +91,7 @@ groups:
 `
 
 func TestGroupsStartInOrderAndFindEachOther(t *testing.T) {
+	testtier.Long(t)
 	for _, ready := range []string{"{port: 80}", "{log: ^ready}"} {
 		s := openFleet(t, fmt.Sprintf(tiers, "2s", ready))
 		r, lines := runLogged(t, s, planOf(s))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -131,6 +132,7 @@ func TestMaxCountBoundsTheActionsOfAPlan(t *testing.T) {
 }
 
 func TestDrawnActionsRaiseNoFalseAlarm(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, strings.ReplaceAll(operated, "404", "200")+"upgrade: {args: -batch 2}")
 	var done harness.Contents
 	for seed := range uint64(20) {

@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -28,6 +29,7 @@ faults: {time: 2s, without: [crash, restart, rolling_restart, lose_unsynced, tor
 }
 
 func TestALostUpdateShrinksToItsSwitch(t *testing.T) {
+	testtier.Long(t)
 	for _, increment := range []string{"mutex", "atomic"} {
 		s := openCounter(t, increment)
 		failed := findViolation(s, 100)

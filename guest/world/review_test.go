@@ -14,6 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // sweepHabits sweeps a spec of testdata/habits, whose runs are short.
@@ -45,6 +46,7 @@ func signatures(t *harness.Tally) []string {
 }
 
 func TestRulesCountOnlyTheirMatches(t *testing.T) {
+	testtier.Long(t)
 	const spec = `
 nodes: 1
 args: print=elected:1
@@ -100,6 +102,7 @@ func TestAnExitIsNoPanic(t *testing.T) {
 }
 
 func TestPanicsCanBeAllowed(t *testing.T) {
+	testtier.Long(t)
 	const failingDisk = "args: panic-if-sync-fails\nfaults: {time: 2s, with: [sync_error, sync_error, sync_error]}\n"
 	for spec, want := range map[string]string{
 		"args: once panic\nallow_panics: true":                                       "",
@@ -137,6 +140,7 @@ func TestRecoveredPanicsAreReported(t *testing.T) {
 }
 
 func TestNodesThatNeverCommunicateAreNoPass(t *testing.T) {
+	testtier.Long(t)
 	for nodes, want := range map[string]string{
 		"{a: {args: 'listen=:1'}, b: {args: 'dial=a:1'}}":                        "",
 		"{a: {args: 'gossip=b:7000'}, b: {args: 'gossip=a:9'}}":                  "",

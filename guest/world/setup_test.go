@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -41,6 +42,7 @@ func runWatchingStarts(s *harness.Scenario, p nemesis.Plan) (r harness.Result, s
 }
 
 func TestThePlanBeginsWithSetupComplete(t *testing.T) {
+	testtier.Long(t)
 	for spec, setup := range map[string]time.Duration{
 		"args: 90s": 90 * time.Second, // longer than the fault phase, the tail and the recovery together
 		"workload: {program: ., args: 7s}\nrecovery: 1s": 7 * time.Second,

@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/internal/stall"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -29,6 +30,7 @@ faults: {time: 2s, no_preemption: true, with: [stall], without: [%s]}`, argument
 }
 
 func TestASweepStallsBetweenTwoCriticalSections(t *testing.T) {
+	testtier.Long(t)
 	const restarts = "crash, restart, rolling_restart, lose_unsynced, torn_write, stop"
 	s := openWithStalls(t, "counter", "mutex", restarts)
 	failed := findViolation(s, 60)
@@ -47,6 +49,7 @@ const stalledSync = `{"format": 2, "scenario": "x", "seed": "1", "nodes": 1, "cl
 "ops": [{"at": "1s", "client": 1, "kind": "add", "key": "a"}, {"at": "1.05s", "client": 2, "kind": "add", "key": "a"}]}`
 
 func TestAStalledSyncIsOvertaken(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct {
 		argument, event string
 		want            checkers.Verdict

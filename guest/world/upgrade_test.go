@@ -9,10 +9,12 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
 func TestTheNextVersionGetsTheSameDisk(t *testing.T) {
+	testtier.Long(t)
 	w, err := Read("testdata/rolling-upgrade/seedbed.yaml")
 	require.NoError(t, err)
 	r := openWithOutput(t, w).RunSeed(1, harness.Options{})
@@ -28,6 +30,7 @@ recovery: 5s
 `
 
 func TestIncompatibleFormatsShrinkToOneUpgrade(t *testing.T) {
+	testtier.Long(t)
 	for args, property := range map[string]string{
 		"-format 2 -reads 2":  `eventually "all programs run"`,
 		"-wire 2 -decodes 12": `always "peers understand each other"`,
@@ -44,6 +47,7 @@ func TestIncompatibleFormatsShrinkToOneUpgrade(t *testing.T) {
 }
 
 func TestOnlyARollbackFindsAFormatThatTheOldVersionCannotRead(t *testing.T) {
+	testtier.Long(t)
 	const spec = pinging + "upgrade: {args: -format 2 -reads 12}\n"
 	assert.NotNil(t, findViolation(openFleet(t, spec), 50))
 	s := openFleet(t, spec+"rollback: false")

@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func entryDir(c Cache, n int) string { return filepath.Join(c.Path(Programs), fmt.Sprintf("%020x", n)) }
@@ -68,6 +70,7 @@ func TestPinnedEntriesStay(t *testing.T) {
 
 // Locks belong to open files, so goroutines contend exactly as processes do.
 func TestUsersAndEvictionRunConcurrently(t *testing.T) {
+	testtier.Long(t)
 	c := Cache{Dir: t.TempDir()}
 	use := func(n int) {
 		e, err := Acquire(entryDir(c, n))

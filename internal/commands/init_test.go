@@ -11,10 +11,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // TestInitWritesAModelThatRuns follows a new user from an empty directory to a failure and its reproduction.
 func TestInitWritesAModelThatRuns(t *testing.T) {
+	testtier.Long(t)
 	dir := filepath.Join(t.TempDir(), "my demo")
 	var stdout strings.Builder
 	_, err := runInit([]string{"--model", "clicks", dir}, &stdout, io.Discard)

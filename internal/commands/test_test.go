@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // testMixed runs the command on testdata/mixed. It returns the reports, each up to its again: line, and the summary behind them.
@@ -33,6 +35,7 @@ func requireReports(t *testing.T, reports []string, patterns ...string) {
 }
 
 func TestEachFailingTestIsReported(t *testing.T) {
+	testtier.Long(t)
 	reports, summary := testMixed(t, 1, "--seeds", "1-60", "--env", "CASE=seeds")
 	for _, message := range []string{"heads", "one in eight", "each time", "a rare row"} {
 		assert.Contains(t, strings.Join(reports, ""), message)
@@ -51,6 +54,7 @@ func TestEachFailingTestIsReported(t *testing.T) {
 }
 
 func TestAssertionsFailTheirTests(t *testing.T) {
+	testtier.Long(t)
 	reports, _ := testMixed(t, 1, "--env", "CASE=assert")
 	const owes = ` +assertion failed: Always "nobody owes anything" at mixed_test\.go:\d+, in mixed\.withdraw: `
 	requireReports(t, reports,
@@ -77,6 +81,7 @@ $`, summary)
 }
 
 func TestCrashesSpareBystanders(t *testing.T) {
+	testtier.Long(t)
 	for name, pattern := range map[string]string{
 		"panic":           `TestSleeper .*\npanic: oops`,
 		"goroutine panic": `TestSleeper .*\npanic: oops`,

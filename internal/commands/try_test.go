@@ -6,9 +6,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestTryWarnsOfAPortOnLoopback(t *testing.T) {
+	testtier.Long(t)
 	var stdout, stderr strings.Builder
 	_, err := runTry([]string{
 		"../../guest/world/testdata/habits", "--ldflags", "-X main.version=beta", "--", "listen=:80", "listen=localhost:81", "print-version",

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -199,6 +200,7 @@ func simulate(level Level, d dataType, seed uint64, n int) History {
 }
 
 func TestStoresHaveTheirLevelAndNotTheNext(t *testing.T) {
+	testtier.Long(t)
 	const seeds = 20
 	for _, d := range dataTypes {
 		for _, level := range Levels() {

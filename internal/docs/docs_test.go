@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -160,6 +161,7 @@ func TestFormats(t *testing.T) {
 
 // TestConsoleBlocks builds the module of each document, and does what the document says.
 func TestConsoleBlocks(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() {
 		t.Skip("builds and sweeps")
 	}

@@ -11,10 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/mutants"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // Each of these mutants passes the default schedule, so only a deviation can expose it.
 func TestExploreFindsRaftMutants(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() {
 		t.Skip("it compiles a program")
 	}

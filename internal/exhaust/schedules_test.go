@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/exhaust"
 	"github.com/seedbed-sim/seedbed/internal/scripted"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios/consensus"
 	"github.com/seedbed-sim/seedbed/scenarios/disk"
@@ -125,6 +126,7 @@ func TestCrashCountAgreesWithHandCount(t *testing.T) {
 }
 
 func TestReductionLosesNoOutcome(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct {
 		name   string
 		bounds exhaust.ScheduleBounds
@@ -148,6 +150,7 @@ func TestReductionLosesNoOutcome(t *testing.T) {
 }
 
 func TestElectionWithOneCrashCompletes(t *testing.T) {
+	testtier.Long(t)
 	s := *findScenario(t, "raft/election@3")
 	p := exhaust.SchedulePlan(&s, s.Plan(1), 0, 0)
 	b := exhaust.ScheduleBounds{Budget: scripted.Budget{Crashes: 1}, Depth: 16, Window: time.Second}

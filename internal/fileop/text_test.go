@@ -6,6 +6,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 )
 
 // Traces hold these texts, so they must stay readable.

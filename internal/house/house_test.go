@@ -165,6 +165,7 @@ var rules = []rule{
 	{pkg: "tools/bench", ours: "internal/cmdline internal/collect internal/preempt nemesis netsim sim"},
 	{pkg: "internal/house"},
 	{pkg: "internal/testtier"},
+	{pkg: "internal/rapidseed", others: "pgregory.net/rapid"}, // which only tests may import
 	{pkg: "internal/docs"},
 	{pkg: "internal/compat", ours: "cli"}, // its tests are of programs
 	{pkg: "internal/mutants", ours: "sim internal/collect", others: "golang.org/x/tools"},

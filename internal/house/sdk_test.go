@@ -9,10 +9,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // Requiring the sdk must upgrade nothing in a user's build, and must work from a git URL, as go get does without a proxy.
 func TestTheSDKInstallsAloneFromGit(t *testing.T) {
+	testtier.Long(t)
 	repository, user := t.TempDir(), t.TempDir()
 	require.NoError(t, os.CopyFS(filepath.Join(repository, "sdk"), os.DirFS(filepath.Join(root, "sdk"))))
 	rootModule, err := os.ReadFile(filepath.Join(root, "go.mod"))

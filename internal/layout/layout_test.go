@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/internal/layout/odd"
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 )
 
 // check compares what Value leads to with the same value in memory of its own.

@@ -15,6 +15,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/packages"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // findings are those in testdata, which several tests look at.
@@ -23,6 +25,7 @@ var findings = sync.OnceValues(func() ([]Finding, error) { return Check("testdat
 // TestRules compares the findings in testdata with the want comments there, both ways, so that a rule that stops firing
 // fails as one that fires too often does.
 func TestRules(t *testing.T) {
+	testtier.Long(t)
 	findings, err := findings()
 	require.NoError(t, err)
 	wants := readWants(t, "testdata")

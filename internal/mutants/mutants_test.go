@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
@@ -22,6 +23,7 @@ const root = "../.."
 
 // TestMutants is what can be told of the mutants without building them: each fits the source as it is.
 func TestMutants(t *testing.T) {
+	testtier.Long(t)
 	mutants, err := Load(root, "seedbed")
 	require.NoError(t, err)
 	require.NotEmpty(t, mutants)

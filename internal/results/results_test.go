@@ -11,7 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 	"github.com/seedbed-sim/seedbed/internal/seeds"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
@@ -25,6 +27,7 @@ func run(t require.TestingT, name string, set seeds.Ranges) *Part {
 
 // Whoever runs the seeds, and whatever order their results come in: the bytes are the same, also over files.
 func TestResultsMergeInAnyOrder(t *testing.T) {
+	testtier.Long(t)
 	build := "this"
 	whole := Results{Build: build}
 	names := []string{"raft/deposed", "disk/naive-torn-write"}

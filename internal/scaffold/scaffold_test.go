@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/guest/world"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // writeModule makes a module of main packages, given by directory and the body of main. Only their syntax must be valid.
@@ -27,6 +28,7 @@ func writeModule(t *testing.T, mains map[string]string) string {
 }
 
 func TestSpecs(t *testing.T) {
+	testtier.Long(t)
 	const keys = `mux.HandleFunc("PUT /keys/{id}", put); mux.HandleFunc("GET /keys/{id}", get);`
 	const keysSpec = " operations: put: PUT /keys/{key} get: GET /keys/{key}"
 	for name, c := range map[string]struct{ source, want string }{

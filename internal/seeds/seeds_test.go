@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 )
 
 func TestParse(t *testing.T) {

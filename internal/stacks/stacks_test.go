@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/stacks"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -140,6 +141,7 @@ func (*stepObserver) Log(sim.NodeID, string)          {}
 func (*stepObserver) Settled(uint64, sim.NodeID, any) {}
 
 func TestLookingDoesNotChangeARun(t *testing.T) {
+	testtier.Long(t)
 	s := openSpec(t, "testdata/hang/seedbed.yaml")
 	for seed := uint64(1); seed <= 3; seed++ {
 		plain := s.RunSeed(seed, harness.Options{Deep: true})
@@ -191,6 +193,7 @@ func TestAnEndlessInitializationNamesItsStack(t *testing.T) {
 }
 
 func TestTheLeaderThatForgotItsFollower(t *testing.T) {
+	testtier.Long(t)
 	if testing.Short() {
 		t.Skip("it compiles hashicorp/raft")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/chance"
 	"github.com/seedbed-sim/seedbed/internal/schedule"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
@@ -59,6 +60,7 @@ func checkPrefixes(t *testing.T, s *harness.Scenario, p nemesis.Plan) (diverged 
 }
 
 func TestABranchKeepsItsPrefixInEveryFamily(t *testing.T) {
+	testtier.Long(t)
 	seen := map[string]bool{}
 	for _, s := range scenarios.Catalogue().All() {
 		if family, _, _ := strings.Cut(s.Name, "/"); !seen[family] {

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/verify"
 )
 
@@ -36,6 +37,7 @@ func firstFailure(t *testing.T, s *harness.Scenario, faults int) *harness.Result
 }
 
 func TestABugOfAProgramSurvivesALogLineButNotItsFix(t *testing.T) {
+	testtier.Long(t)
 	buggy := program(t, "buggy")
 	first := firstFailure(t, buggy, 12)
 	small, err := buggy.Shrink(t.Context(), first, harness.ShrinkOptions{Workers: 1})

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/wire"
 	"github.com/seedbed-sim/seedbed/internal/wire/wiretest"
 	"github.com/seedbed-sim/seedbed/netsim"
@@ -193,6 +194,7 @@ func TestDatagrams(t *testing.T) {
 
 // TestPayloadsBeyondTheBudget sends more than a trace keeps: later messages still have their sizes.
 func TestPayloadsBeyondTheBudget(t *testing.T) {
+	testtier.Long(t)
 	const size = 65 << 20
 	put := fmt.Sprintf("PUT /a HTTP/1.1\r\nContent-Length: %d\r\n\r\n%s", size, make([]byte, size))
 	traffic := read(t, talk(wiretest.Script(80, put, ok)))

@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -161,6 +162,7 @@ func (sys logSystem) scenario(t *testing.T) *harness.Scenario {
 }
 
 func TestCorrectLogsAreValid(t *testing.T) {
+	testtier.Long(t)
 	for _, operations := range []string{"", "append", "append read", "append watch", "append poll commit committed"} {
 		for _, sys := range []logSystem{
 			{operations, "", ""},
@@ -178,6 +180,7 @@ func TestCorrectLogsAreValid(t *testing.T) {
 }
 
 func TestLogAnomaliesAreFound(t *testing.T) {
+	testtier.Long(t)
 	for sys, want := range map[logSystem]string{
 		{trait: "invents"}:                                   "unexpected record",
 		{trait: "reuses offsets"}:                            "inconsistent offsets",

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 )
 
@@ -32,6 +33,7 @@ func do(t *testing.T, line string) (string, error) {
 }
 
 func TestAClusterWhoseMembersAreKilledIsLinearizable(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	out, err := do(t, "try -clients 50 -operations 5000 -folder "+filepath.Join(t.TempDir(), "new"))
 	t.Log(out)
@@ -43,6 +45,7 @@ func TestAClusterWhoseMembersAreKilledIsLinearizable(t *testing.T) {
 
 // The judge would notice if members forgot what they have acknowledged.
 func TestALostDiskIsNoticed(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	c, err := newTrial(1, t.TempDir(), io.Discard)
 	require.NoError(t, err)
@@ -73,6 +76,7 @@ func TestAllMessagesAreKnown(t *testing.T) {
 }
 
 func TestPutAndGet(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	c, err := newTrial(3, t.TempDir(), io.Discard)
 	require.NoError(t, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -127,6 +128,7 @@ func TestNeighboursAreAlike(t *testing.T) {
 
 // A partner is drawn by its distance alone: each site's share is d^-a over the sum of these, wherever on the line.
 func TestSpatialDrawsByDistance(t *testing.T) {
+	testtier.Long(t)
 	const draws = 200_000
 	for _, n := range []int{2, 3, 10, 50} {
 		for a := range 5 {

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 )
 
 // at is a time in milliseconds.

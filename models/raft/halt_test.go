@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

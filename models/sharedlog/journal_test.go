@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/disksim"
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -17,7 +18,8 @@ func TestJournalsKeepTheState(t *testing.T) {
 		sim.Node
 		state() []note
 	}
-	at := func(t *rapid.T) Position { return Position(rapid.IntRange(1, 60).Draw(t, "at")) }
+	const lastPosition = 60
+	at := func(t *rapid.T) Position { return Position(rapid.IntRange(1, lastPosition).Draw(t, "at")) }
 	entry := func(t *rapid.T) *Entry {
 		return &Entry{rapid.Uint64Range(0, 3).Draw(t, "id"), rapid.SliceOfN(rapid.StringN(0, 3, 3), 1, 2).Draw(t, "records")}
 	}
@@ -66,16 +68,23 @@ func TestJournalsKeepTheState(t *testing.T) {
 					epoch := Epoch(rapid.IntRange(1, 5).Draw(t, "epoch"))
 					r.Receive(2, &Request{uint64(i), epoch, c.ask(t, epoch)})
 				}
-				r.Receive(2, &Request{0, 9, Trim{60}})
-				r.Advance(time.Second)
-				want := r.World.Node(1).(keeper).state()
-				r.World.Crash(1)
-				r.World.Restart(1)
-				r.Advance(time.Second)
-				node := r.World.Node(1).(keeper)
-				require.Equal(t, want, node.state())
+				restart := func() keeper {
+					r.Advance(time.Second)
+					want := r.World.Node(1).(keeper).state()
+					r.World.Crash(1)
+					r.World.Restart(1)
+					r.Advance(time.Second)
+					node := r.World.Node(1).(keeper)
+					require.Equal(t, want, node.state())
+					return node
+				}
+				restart()
+
+				// Only a trim that advances shortens the journal, and the requests may have trimmed up to lastPosition.
+				r.Receive(2, &Request{0, 9, Trim{lastPosition + 1}})
+				node := restart()
 				log := c.log(node).log
-				require.LessOrEqual(t, log.Next()-log.First(), uint64(2*len(want)+shortJournal))
+				require.LessOrEqual(t, log.Next()-log.First(), uint64(2*len(node.state())+shortJournal))
 			})
 		})
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/simtest"
 )
@@ -18,6 +19,7 @@ func TestMessages(t *testing.T) {
 
 // What demonstrations are about is what faults bring about: without them, nothing goes wrong.
 func TestDemonstrationsHaveTheirCause(t *testing.T) {
+	testtier.Long(t)
 	for _, s := range []*harness.Scenario{byName, byForce, onEvents} {
 		for seed := uint64(1); seed <= 25; seed++ {
 			p := s.Plan(seed)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/models/gossip"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -99,6 +100,7 @@ func telling(s *harness.Scenario, nodes int, seed uint64) nemesis.Plan {
 // Large groups choose uniformly, or near partners would take longer than anybody waits; and all that small ones choose
 // spreads in time, on the longest ways too.
 func TestRumorsReachTheEndsOfATopology(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct{ sites, seeds, sparse int }{{24, 24, 8}, {sparseSites, 24, 8}, {1000, 8, 0}} {
 		sparse := 0
 		s := *onRumor

@@ -8,11 +8,13 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
 // What a demonstration is about is what it takes: without that, nothing goes wrong.
 func TestDemonstrationsHaveTheirCause(t *testing.T) {
+	testtier.Long(t)
 	for _, test := range []struct {
 		demonstration *harness.Scenario
 		causes        []string

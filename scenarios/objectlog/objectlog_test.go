@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/simtest"
 )
@@ -15,6 +16,7 @@ func TestFenced(t *testing.T) { simtest.Run(t, fenced) }
 
 // Each demonstration fails by name, and needs both its flaw and its faults for that.
 func TestDemonstrationsHaveTheirCause(t *testing.T) {
+	testtier.Long(t)
 	for _, s := range Scenarios()[1:] {
 		cured, failures := *s, 0
 		cured.Build = fenced.Build

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/simtest/clustertest"
 )
 
@@ -33,6 +34,7 @@ func runTest(t *testing.T, passes bool, env ...string) string {
 }
 
 func TestFindShrinkAndKeep(t *testing.T) {
+	testtier.Long(t)
 	out := runTest(t, false, "SPEC=buggy.yaml", "SEEDBED_SEEDS=1-20")
 	assert.Regexp(t, `again: SEEDBED_SEED=\d+ `, out)
 	plan := regexp.MustCompile(`(?s)\{\n\s+"format".*?\n\s+\}\n`).FindString(out)

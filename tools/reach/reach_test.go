@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestThePageShowsTheResults(t *testing.T) {
@@ -44,6 +46,7 @@ func TestMain(m *testing.M) {
 
 // One program that fails, takes too long or cannot be had stops none of the others, and what was not tried stays.
 func TestProgramsAreTriedApart(t *testing.T) {
+	testtier.Long(t)
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.MkdirAll("docs/reference", 0o755))
 	require.NoError(t, os.MkdirAll("tools/reach", 0o755))

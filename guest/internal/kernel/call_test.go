@@ -14,6 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // flatMemory is an address space that can grow to its capacity.
@@ -145,6 +146,7 @@ func openFilesOfAllKinds(c *caller) {
 }
 
 func TestOddArgumentsNeverCrashTheHost(t *testing.T) {
+	testtier.Long(t)
 	// These end the process, or may copy 2 GiB of a hole.
 	excluded := []string{"exit", "exit_group", "kill", "tkill", "tgkill", "sendfile", "copy_file_range"}
 	var names []string

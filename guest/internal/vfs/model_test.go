@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
 	"github.com/seedbed-sim/seedbed/internal/volume"
 )
 

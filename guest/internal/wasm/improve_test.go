@@ -11,11 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // TestImprovedCodeDoesTheSame runs random functions, as Go's compiler writes them, before and after. What they call moves their stack, or has
 // them stop and go on later. Some move their own stack, as assembly does.
 func TestImprovedCodeDoesTheSame(t *testing.T) {
+	testtier.Long(t)
 	ends := map[string]int{}
 	engine := newEngine(t)
 	for seed := range uint64(1000) {

@@ -16,11 +16,13 @@ import (
 	"github.com/tetratelabs/wazero"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/jit"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // TestTranslatedCodeAgreesWithTheInterpreter runs random functions with every numeric and memory instruction, deep
 // expressions, and more locals than registers. Whole Go programs are compared in package guest.
 func TestTranslatedCodeAgreesWithTheInterpreter(t *testing.T) {
+	testtier.Long(t)
 	ends := map[string]int{}
 	for seed := range uint64(3000) {
 		ends[compareWithInterpreter(t, seed)]++

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -94,6 +95,7 @@ func (l *loopback) kcat(input, args string) string {
 }
 
 func TestKcat(t *testing.T) {
+	testtier.Long(t)
 	if _, err := exec.LookPath("kcat"); err != nil {
 		require.NotEqual(t, "true", os.Getenv("CI"), "%v: install the Debian package kcat", err)
 		t.Skipf("SKIPPED: %v: install the Debian package kcat", err)

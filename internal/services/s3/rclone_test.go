@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
 )
 
@@ -53,6 +54,7 @@ func (r *rig) serveLoopback() (endpoint string, stop func()) {
 }
 
 func TestRclone(t *testing.T) {
+	testtier.Long(t)
 	if _, err := exec.LookPath("rclone"); err != nil && os.Getenv("CI") != "true" {
 		t.Skip("rclone is not installed")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/measured"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios/dynamo/studies"
 )
 
@@ -17,6 +18,7 @@ var all = measured.Studies(studies.Studies())
 
 // With the same latencies, the store is as stale as the formula has it, write for write.
 func TestTheStoreIsAsStaleAsTheFormula(t *testing.T) {
+	testtier.Long(t)
 	for _, args := range [][]string{{"--r", "1,2,3", "--w", "1,2,3"}, {"--n", "5", "--r", "1,2", "--w", "1,3"}, {"--n", "1"}} {
 		r := all.Run(t, "dynamo/staleness", 1, append(args, "--writes", "1000")...)
 		for i := 0; i < len(r.Rows); i += 2 {
@@ -48,6 +50,7 @@ func TestLargerQuorumsAreFresher(t *testing.T) {
 }
 
 func TestReadsAreAsStaleAsPublished(t *testing.T) {
+	testtier.Long(t)
 	r := all.Run(t, "dynamo/staleness", 1, "--profile", "LNKD-SSD,LNKD-DISK", "--writes", "20000")
 	for _, i := range []int{0, 2} {
 		require.InDelta(t, r.Design.Cases[i].Published[0], r.Rows[i].Values[0].Mean, 2)
@@ -56,6 +59,7 @@ func TestReadsAreAsStaleAsPublished(t *testing.T) {
 
 // Without replicas, what nodes have is the sum of so many out of all gaps between random places: the deviation of a beta distribution.
 func TestVirtualNodesSpreadKeys(t *testing.T) {
+	testtier.Long(t)
 	r := all.Run(t, "dynamo/balance", 100, "--n", "1", "--tokens", "1,8,64", "--keys", "20000")
 	for i, tokens := range []float64{1, 8, 64} {
 		require.InEpsilon(t, 100*math.Sqrt(9/(10*tokens+1)), r.Rows[i].Values[2].Mean, 0.1)

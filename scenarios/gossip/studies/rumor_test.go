@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/measured"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios/gossip/studies"
 )
 
@@ -17,6 +18,7 @@ var all = measured.Studies(studies.Studies())
 // printed; traffic and t_last within 3 in 100, or likewise; and all within our own interval of that, as a test has fewer seeds
 // than the study.
 func TestEpidemicAgreesWithTheTables(t *testing.T) {
+	testtier.Long(t)
 	for _, table := range []struct {
 		args  []string
 		digit []float64 // half of the last one of each residue
@@ -58,6 +60,7 @@ func TestEpidemicUnderLoss(t *testing.T) {
 
 // Every combination runs, and says what is plausible of it.
 func TestEpidemicVariants(t *testing.T) {
+	testtier.Long(t)
 	for _, variant := range []string{"push", "pull", "pushpull"} {
 		for _, interest := range []string{"--feedback", "--blind"} {
 			for _, loss := range []string{"--counter", "--coin"} {
@@ -82,6 +85,7 @@ func TestEpidemicVariants(t *testing.T) {
 
 // Rounds grow as the laws have it: by as much for each factor of ten.
 func TestRoundsFollowTheLaws(t *testing.T) {
+	testtier.Long(t)
 	r := all.Run(t, "gossip/rounds", 10, "--nodes", "1000,10000")
 	push, both := r.Rows[1].Values[0].Mean-r.Rows[0].Values[0].Mean, r.Rows[3].Values[0].Mean-r.Rows[2].Values[0].Mean
 	assert.InDelta(t, math.Log2(10)+math.Log(10), push, 1, "push")

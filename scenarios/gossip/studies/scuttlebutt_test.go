@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness/measure"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // The paper argues in section 3.3 that the orders differ in what they leave stale when messages cannot carry all. Breadth
@@ -13,6 +14,7 @@ import (
 // replace, or others have told. Depth catches up with those owners of whom most is missing, as a whole, and does better.
 // Precise reconciliation that prefers the newest leaves the fewest stale but starves some: its worst is the worst of all.
 func TestOrdersDifferUnderOverload(t *testing.T) {
+	testtier.Long(t)
 	r := all.Run(t, "gossip/scuttlebutt", 12)
 	column := func(row, column int) measure.Estimate { return r.Rows[row].Values[column] }
 	less := func(a, b measure.Estimate, what string) {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/measured"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // swimMeans are the means of a column, by detector and the place of the case.
@@ -47,6 +48,7 @@ func TestWhoStopsWholeDoesNoHarm(t *testing.T) {
 
 // What a member sends does not depend on the size of the group (SWIM paper, section 3.1), whether packets are lost or not.
 func TestSwimLoadIsConstant(t *testing.T) {
+	testtier.Long(t)
 	for _, loss := range []string{"0", "5"} {
 		for detector, loads := range swimMeans(t, 2, "messages", "--over", "members", "--loss", loss) {
 			require.Len(t, loads, 5)
@@ -59,6 +61,7 @@ func TestSwimLoadIsConstant(t *testing.T) {
 
 // Detection takes a probe, which takes a period or so whatever the size, and a suspicion, which grows with its logarithm.
 func TestSwimDetectionTime(t *testing.T) {
+	testtier.Long(t)
 	m := swimMeans(t, 10, "first", "--over", "members")
 	for _, detector := range []string{"swim", "lifeguard"} {
 		for i, suspicion := range []float64{6.02, 7.53, 9.03, 10.54, 12.04} { // 5 log10 n

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/measured"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios/olep/studies"
 )
 
@@ -19,6 +20,7 @@ const decided, efficiency, complete, busiest, answered, posted = 0, 1, 2, 3, 4, 
 
 // With fees sharded by the payer's partition nothing is shared, and payments scale as the article has it.
 func TestPaymentsScale(t *testing.T) {
+	testtier.Long(t)
 	m := measured.Means(all.Run(t, "olep/scaling", 2, "--variant", "sharded", "--partitions", "1,4,16"))
 	one := m["sharded 1"][decided]
 	require.Less(t, one, 12_500.0, "4 records of 20 µs take 80 µs")
@@ -31,6 +33,7 @@ func TestPaymentsScale(t *testing.T) {
 
 // One fee log has a record of each payment, and its executor takes so many a second.
 func TestOneFeeLogIsAKnee(t *testing.T) {
+	testtier.Long(t)
 	r := all.Run(t, "olep/scaling", 2, "--variant", "unsharded", "--partitions", "1,2,8,32")
 	m := measured.Means(r)
 	require.Greater(t, m["unsharded 2"][efficiency], 0.7)
@@ -59,6 +62,7 @@ func TestHotAccountsAreApart(t *testing.T) {
 
 // The article: an account's progress does not depend on whether the partitions of others are up.
 func TestPaymentsAreIsolated(t *testing.T) {
+	testtier.Long(t)
 	m := measured.Means(all.Run(t, "olep/isolation", 3, "--partitions", "8", "--window", "500ms"))
 	const late = 8
 	for _, wrong := range []string{"dead", "slow"} {
@@ -107,6 +111,7 @@ func TestOlepStudiesRefuse(t *testing.T) {
 }
 
 func TestOlepStudiesDraw(t *testing.T) {
+	testtier.Long(t)
 	for study, curves := range map[string][]string{
 		"olep/scaling --partitions 1,4,8 --clients 4":                                             {"unsharded", "hot: hot ones", "one fee log: N + 3 records of N payments"},
 		"olep/scaling --partitions 1,4,8 --clients 4 --draw efficiency":                           {"sharded", "hot: others"},

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/measured"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios/overload/studies"
 )
 
@@ -16,6 +17,7 @@ var all = measured.Studies(studies.Studies())
 
 // The longest queues take 40 million requests for a mean that is good to 2 %, so they get a tenth of them here.
 func TestQueuesAreAsInTheory(t *testing.T) {
+	testtier.Long(t)
 	for loads, within := range map[string]float64{"50,80": 2, "95": 6} {
 		seeds := uint64(8)
 		if loads == "95" {
@@ -41,6 +43,7 @@ func TestHysteresis(t *testing.T) {
 }
 
 func TestRecovery(t *testing.T) {
+	testtier.Long(t)
 	m := measured.Means(all.Run(t, "overload/recovery", 3, "--capacity", "150,800", "--defence", "none,backoff,budget,breaker,limit,newest-first,budget+limit"))
 	for row, back := range map[string]float64{"none 150": 0, "none 800": 100, "backoff 150": 0, "breaker 150": 100, "limit 150": 100, "budget 150": 0, "budget+limit 150": 100, "newest-first 150": 100} {
 		assert.InDelta(t, back, m[row][0], 0, row)

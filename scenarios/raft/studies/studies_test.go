@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/measured"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios/raft/studies"
 )
 
@@ -16,6 +17,7 @@ var all = measured.Studies(studies.Studies())
 // Each range of timeouts has the median and the mean that the paper has, but for a few percent. Of a single timeout there are few
 // trials, and it depends on how late timers fire.
 func TestElectionsTakeAsLongAsPublished(t *testing.T) {
+	testtier.Long(t)
 	r := all.Run(t, "raft/election", 1)
 	require.Len(t, r.Rows, 10)
 	for i, c := range r.Design.Cases {
