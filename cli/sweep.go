@@ -194,13 +194,14 @@ func (s *sweep) run() (err error) {
 	dog := harness.ExitWatchdog(s.stderr)
 	p := s.startProgress()
 	defer p.stop()
-	end := time.Now().Add(s.spent)
-	for i, scenario := range s.list {
-		share := time.Until(end) / time.Duration(len(s.list)-i)
-		part, err := s.sweepOne(ctx, scenario, share, dog, p)
+	budget := timeBudget{total: s.spent, scenarios: len(s.list)}
+	for _, scenario := range s.list {
+		start := time.Now()
+		part, err := s.sweepOne(ctx, scenario, budget.nextShare(), dog, p)
 		if err != nil {
 			return err
 		}
+		budget.charge(time.Since(start))
 		if part.Seeds > 0 {
 			s.parts = append(s.parts, part)
 		}
@@ -211,6 +212,33 @@ func (s *sweep) run() (err error) {
 	}
 	s.judge()
 	return nil
+}
+
+// timeBudget divides the time of a sweep among scenarios that run one after another. Each exceeds its share, since it finishes
+// the seeds that it has started and then reruns some. Dividing only the remaining time would charge all of that to the last ones.
+type timeBudget struct {
+	total     time.Duration
+	scenarios int
+
+	finished int           // scenarios
+	spent    time.Duration // by those
+	overrun  time.Duration // the part of spent that exceeded their shares
+}
+
+// nextShare returns how long the next scenario may start seeds. It reserves the mean overrun for each remaining scenario, but
+// grants at least half of an equal share, even if the sweep then ends late.
+func (b *timeBudget) nextShare() time.Duration {
+	available := (b.total - b.spent) / time.Duration(b.scenarios-b.finished)
+	reserve := b.overrun / time.Duration(max(b.finished, 1))
+	equal := b.total / time.Duration(b.scenarios)
+	return max(available-reserve, equal/2)
+}
+
+// charge records the time that the next scenario has used.
+func (b *timeBudget) charge(used time.Duration) {
+	b.overrun += max(used-b.nextShare(), 0)
+	b.spent += used
+	b.finished++
 }
 
 // sweepOne sweeps one scenario, and confirms what was found.
@@ -258,15 +286,41 @@ func (s *sweep) sweepOne(ctx context.Context, scenario *harness.Scenario, share 
 		part.findings = append(part.findings, again)
 	}
 	if one != nil && one.Expected {
-		f, err := scenario.Confirm(one)
+		drift, err := s.checkDeterminism(scenario, one)
 		if err != nil {
 			return nil, err
 		}
-		if f.Divergence != nil {
-			part.drift, part.divergence = f, f.Divergence.String()
+		if drift != nil {
+			part.drift, part.divergence = drift, drift.Divergence.String()
 		}
 	}
 	return part, nil
+}
+
+// checkDeterminism repeats a run twice, and returns a failure with a Divergence if the runs differ. Recording traces can take
+// longer than a scenario's whole share of a timed sweep, so there they are recorded only to locate a difference.
+func (s *sweep) checkDeterminism(scenario *harness.Scenario, first *harness.Result) (*harness.Failure, error) {
+	var untraced *harness.Divergence
+	if s.seeds == nil {
+		second := scenario.Run(first.Plan, harness.Options{Deep: true})
+		third := scenario.Run(first.Plan, harness.Options{Deep: true})
+		if err := cmp.Or(second.Err, third.Err); err != nil {
+			return nil, err
+		}
+		if second.Hash == first.Hash && third.Hash == first.Hash && second.DeepHash == third.DeepHash {
+			return nil, nil
+		}
+		untraced = &harness.Divergence{Why: "replays of its plan had different hashes, but the difference did not recur with tracing"}
+	}
+	failure, err := scenario.Confirm(first)
+	if err != nil {
+		return nil, err
+	}
+	failure.Divergence = cmp.Or(failure.Divergence, untraced)
+	if failure.Divergence == nil {
+		return nil, nil
+	}
+	return failure, nil
 }
 
 // source hands out the seeds of one scenario.
