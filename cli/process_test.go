@@ -235,7 +235,7 @@ func TestHangs(t *testing.T) {
 			exit := new(exec.ExitError)
 			require.ErrorAs(t, command.Run(), &exit)
 			require.Equal(t, 2, exit.ExitCode())
-			require.Regexp(t, `^stuck: toy/hangs seed=[12] has completed no step for 10s: n2 is running in step \d+, at 0\.`, stderr.String())
+			require.Regexp(t, `(?m)^stuck: toy/hangs seed=[12] has completed no step for 10s: n2 is running in step \d+, at 0\.`, stderr.String())
 		})
 	}
 }

@@ -4,18 +4,23 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/cputime"
 	"github.com/seedbed-sim/seedbed/internal/pulse"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // Watchdog looks after runs from outside: a Build, a handler or a Judge that never returns stops its run, and no budget
 // inside the run can end it.
+//
+// A run that computes is charged its share of the process's CPU time, so a busy machine does not make it look stuck. A blocked
+// run uses no CPU time, so the wall clock counts if no goroutine can run.
 type Watchdog struct {
 	limit time.Duration
 	bark  func(report string)
@@ -33,8 +38,17 @@ type Watch struct {
 	world    *sim.World
 	phase    atomic.Uint32 // see enter
 
-	seen  sight     // at the last tick at which it was new
-	since time.Time // when that was
+	seen  sight // at the last tick at which it was new
+	stall stall // began at that tick
+}
+
+// stall is a period in which a run shows no progress.
+type stall struct {
+	startCPU time.Duration // of the process
+	deadline time.Time     // by the wall clock; zero before the first tick
+	sharers  int           // the most runs or goroutines seen competing for the process's CPU time
+	samples  int           // ticks since the deadline
+	blocked  int           // samples in which no goroutine could run
 }
 
 // phase is what a run is about.
@@ -77,7 +91,7 @@ func ExitWatchdog(w io.Writer) *Watchdog {
 func (d *Watchdog) Start(scenario string, seed uint64, w *sim.World) *Watch {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	watch := &Watch{dog: d, scenario: scenario, seed: seed, world: w, since: time.Now()}
+	watch := &Watch{dog: d, scenario: scenario, seed: seed, world: w}
 	d.watches = append(d.watches, watch)
 	if !d.ticking {
 		d.ticking = true
@@ -109,22 +123,69 @@ func (d *Watchdog) checkRuns() {
 	if d.ticking = len(d.watches) > 0; !d.ticking {
 		return
 	}
-	now := time.Now()
-	for _, w := range d.watches {
-		seen := w.sampleProgress()
-		patience := seen.timeout(d.limit)
-		switch {
-		case seen != w.seen:
-			w.seen, w.since = seen, now
-		case now.Sub(w.since) >= patience:
-			stacks := make([]byte, 1<<20)
-			stacks = stacks[:runtime.Stack(stacks, true)]
-			d.watches = nil
-			d.bark(fmt.Sprintf("stuck: %s seed=%d %s\n\n%s", w.scenario, w.seed, w.describeHang(patience), stacks))
-			return
-		}
+	if report := d.findHang(time.Now(), cputime.Read()); report != "" {
+		d.watches = nil
+		d.bark(report)
+		return
 	}
 	time.AfterFunc(d.limit/10, d.checkRuns)
+}
+
+// findHang returns the report on a stuck run, or "". cpu is the CPU time of the process.
+func (d *Watchdog) findHang(now time.Time, cpu time.Duration) string {
+	stacks := sync.OnceValue(dumpStacks) // stops all goroutines, so it is called only if a run is overdue
+	for _, w := range d.watches {
+		seen := w.sampleProgress()
+		timeout := seen.timeout(d.limit)
+		switch {
+		case seen != w.seen || w.stall.deadline.IsZero():
+			w.seen = seen
+			w.stall = stall{startCPU: cpu, deadline: now.Add(timeout), sharers: len(d.watches)}
+		case now.Before(w.stall.deadline):
+		case w.stall.addSample(timeout, cpu, countBusyGoroutines(stacks())):
+			shown := stacks()[:min(len(stacks()), maxReportedStackBytes)]
+			return fmt.Sprintf("stuck: %s seed=%d %s\n\n%s", w.scenario, w.seed, w.describeHang(timeout), shown)
+		}
+	}
+	return ""
+}
+
+// A healthy run is seldom caught in a system call, and a run that polls for ever is not always caught asleep. So a run counts as
+// blocked if enough of its samples are.
+const (
+	minBlockedSamples = 2
+	minBlockedPercent = 25
+)
+
+// addSample records the state of the process at a tick after the deadline, and reports whether the run is stuck.
+func (s *stall) addSample(timeout, cpu time.Duration, busyGoroutines int) (stuck bool) {
+	s.samples++
+	if busyGoroutines == 0 {
+		s.blocked++
+		return s.blocked >= minBlockedSamples && 100*s.blocked >= minBlockedPercent*s.samples
+	}
+	// Go does not account CPU time to goroutines, but its scheduler shares it about equally.
+	s.sharers = max(s.sharers, busyGoroutines)
+	return (cpu-s.startCPU)/time.Duration(s.sharers) >= timeout
+}
+
+const (
+	maxReportedStackBytes  = 1 << 20
+	stackBytesPerGoroutine = 2 << 10
+)
+
+func dumpStacks() []byte {
+	stacks := make([]byte, maxReportedStackBytes+runtime.NumGoroutine()*stackBytesPerGoroutine)
+	return stacks[:runtime.Stack(stacks, true)]
+}
+
+// busyGoroutine matches the header of a goroutine that waits for nothing but a CPU or the garbage collector. The newline excludes
+// the first goroutine of a dump, which is the watchdog's.
+var busyGoroutine = regexp.MustCompile(`\ngoroutine \d+ [^[\n]*\[(running|runnable|preempted|copystack|GC assist)`)
+
+// countBusyGoroutines reads a dump because the counts of runtime/metrics are only approximate, and zero has to be exact.
+func countBusyGoroutines(stacks []byte) int {
+	return len(busyGoroutine.FindAllIndex(stacks, -1))
 }
 
 func (w *Watch) sampleProgress() sight {

@@ -19,6 +19,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/cputime"
 	"github.com/seedbed-sim/seedbed/internal/logline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -132,9 +133,9 @@ func (t *trial) runProgram(program *guest.Program) {
 			t.lines = append(t.lines, line)
 		},
 	}))
-	began := readCPUTime()
+	began := cputime.Read()
 	w.RunUntil(clock.Time(tried))
-	t.cpu = readCPUTime() - began
+	t.cpu = cputime.Read() - began
 	t.state, _ = w.Node(node).(sim.Inspector).Inspect().(guest.State)
 	t.disk = disk.Stats()
 	if end != nil {

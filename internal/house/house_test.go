@@ -34,6 +34,7 @@ var rules = []rule{
 	{pkg: "internal/collect", linted: true},
 	{pkg: "internal/provenance"},
 	{pkg: "internal/codecover"},
+	{pkg: "internal/cputime"},
 	{pkg: "internal/packet", linted: true},
 	{pkg: "clock", linted: true},
 	{pkg: "internal/control", ours: "clock", linted: true},
@@ -68,9 +69,9 @@ var rules = []rule{
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
 	{pkg: "internal/verify", ours: "internal/wire harness checkers nemesis trace sim clock internal/schedule internal/chance"},
-	{pkg: "harness", ours: "internal/logline internal/scripted internal/preempt internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
-	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                                                                              // and no protocol
-	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                                                                                  // any replicated log, and no protocol
+	{pkg: "harness", ours: "internal/cputime internal/logline internal/scripted internal/preempt internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
+	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                                                                                               // and no protocol
+	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                                                                                                   // any replicated log, and no protocol
 	{pkg: "internal/exhaust", ours: "internal/scripted internal/control internal/collect harness checkers nemesis netsim disksim sim clock"},
 	{pkg: "internal/logline"},
 	{pkg: "internal/runlog", ours: "harness checkers nemesis trace sim clock internal/fileop internal/logline"},
@@ -133,7 +134,7 @@ var rules = []rule{
 	{pkg: "simtest/clustertest", ours: "simtest guest/world"},
 	{pkg: "cli", ours: "internal/exhaust internal/scripted internal/bucketimage internal/codecover internal/story internal/bugreport internal/chance internal/consistency internal/stacks internal/verify internal/schedule harness harness/measure report export histories trace checkers nemesis netsim disksim sim clock internal/seeds internal/results internal/mutants internal/cmdline internal/junit internal/collect internal/wire internal/diskimage internal/fileop internal/logline internal/runlog",
 		others: "github.com/spf13/cobra github.com/spf13/pflag github.com/schollz/progressbar/v3"},
-	{pkg: "internal/commands", ours: "internal/logline internal/shortage internal/preempt cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
+	{pkg: "internal/commands", ours: "internal/cputime internal/logline internal/shortage internal/preempt cli scenarios studies harness guest guest/build guest/suite guest/world disksim sim clock internal/cache internal/cmdline internal/junit internal/scaffold internal/seeds",
 		others: "github.com/spf13/cobra github.com/spf13/pflag"},
 	{pkg: "cmd/seedbed", ours: "internal/commands"},
 	{pkg: "cmd/seedbed-guest", ours: "internal/commands"},

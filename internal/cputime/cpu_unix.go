@@ -1,14 +1,14 @@
 //go:build unix
 
-package commands
+package cputime
 
 import (
 	"syscall"
 	"time"
 )
 
-// readCPUTime returns the CPU time that this process has used.
-func readCPUTime() time.Duration {
+// Read returns the CPU time that this process has used.
+func Read() time.Duration {
 	var r syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r)
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())

@@ -1,0 +1,8 @@
+//go:build !unix
+
+package cputime
+
+import "time"
+
+// Read falls back on the wall clock, which advances about as fast, since a simulation never waits.
+func Read() time.Duration { return time.Duration(time.Now().UnixNano()) }
