@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 )
 
@@ -41,6 +42,8 @@ type ScenarioStatus struct {
 	// Deprecated: Why explained unequal shares, and is now constant.
 	Why   string   `json:"why"`
 	Never []string `json:"never"`
+	// Gaps are the missing evidence that would fail the campaign if it ended now.
+	Gaps []harness.Remark `json:"gaps,omitempty"`
 }
 
 // WorkerStatus is what a worker does.
@@ -83,7 +86,7 @@ func (c *coordinator) buildStatus() *Status {
 	for _, g := range c.goals {
 		t := g.done.Tally
 		one := ScenarioStatus{
-			Scenario: g.scenario.Name, Seeds: t.Seeds, Failed: t.Seeds - t.Expected, Never: t.Missing(),
+			Scenario: g.scenario.Name, Seeds: t.Seeds, Failed: t.Seeds - t.Expected, Never: t.Missing(), Gaps: t.Gaps(),
 			Share: 1 / float64(len(c.goals)), Why: "all get the same",
 		}
 		for _, p := range t.Checks.Tallies() {
@@ -148,6 +151,11 @@ func (s *Status) writeTables(w io.Writer) error {
 	}
 	if err := t.Write(w); err != nil {
 		return err
+	}
+	for _, one := range s.Scenarios {
+		for _, gap := range one.Gaps {
+			fmt.Fprintln(w, harness.Printable("not a pass so far: "+one.Scenario+": "+gap.Summary))
+		}
 	}
 	return writeEntries(w, s.Findings)
 }

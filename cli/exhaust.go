@@ -14,6 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/exhaust"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
@@ -31,8 +32,8 @@ type exhaustive struct {
 }
 
 const exhaustiveExitCodes = `Exit codes: 0 the search is complete and found nothing, or it found a demonstration's anomaly; 1 a property was
-violated; 2 a usage or I/O error; 3 a run was not deterministic; 4 nothing was found, but the search is incomplete or
-some runs were undecided; 130 it was interrupted.`
+violated, or the runs lack evidence; 2 a usage or I/O error; 3 a run was not deterministic; 4 nothing was found, but the
+search is incomplete or some runs were undecided; 130 it was interrupted.`
 
 func (a *app) newExhaustive(c *cobra.Command, noun string, ops int, startUsage string) *exhaustive {
 	return &exhaustive{
@@ -154,9 +155,13 @@ func (e *exhaustive) runSearch(first bool, search func(context.Context, exhaust.
 	default:
 		stoppedBy = "the first failure"
 	}
-	if o.Failed == 0 && interrupt.Err() != nil {
+	switch {
+	case o.Failed > 0: // saveFailure sets the exit code
+	case interrupt.Err() != nil:
 		e.escalate(exitInterrupted)
-	} else if o.Failed == 0 && (!o.Complete || o.Undecided > 0) {
+	case len(o.Tally.Gaps()) > 0:
+		e.escalate(exitViolated)
+	case !o.Complete || o.Undecided > 0:
 		e.escalate(exitInconclusive)
 	}
 	return e.reportSearch(res, stoppedBy, dir)
@@ -173,14 +178,15 @@ func (e *exhaustive) newProgressLog() func(tried, pending int) {
 }
 
 type exhaustiveJSON struct {
-	Scenario   string         `json:"scenario"`
-	Seed       uint64         `json:"seed,string"`
-	Nodes      int            `json:"nodes"`
-	Operations int            `json:"operations"`
-	Bounds     any            `json:"bounds"`
-	Search     any            `json:"search"`
-	StoppedBy  string         `json:"stopped_by,omitempty"`
-	Failures   []savedFailure `json:"failures"`
+	Scenario   string           `json:"scenario"`
+	Seed       uint64           `json:"seed,string"`
+	Nodes      int              `json:"nodes"`
+	Operations int              `json:"operations"`
+	Bounds     any              `json:"bounds"`
+	Search     any              `json:"search"`
+	StoppedBy  string           `json:"stopped_by,omitempty"`
+	Failures   []savedFailure   `json:"failures"`
+	Remarks    []harness.Remark `json:"remarks"`
 }
 
 type savedFailure struct {
@@ -201,8 +207,12 @@ func (e *exhaustive) reportSearch(res searchResult, stoppedBy string, dir *folde
 		}
 		failures = append(failures, saved)
 	}
+	remarks := []harness.Remark{}
+	if o.Failed == 0 {
+		remarks = append(remarks, o.Tally.Remarks()...)
+	}
 	if e.asJSON.value {
-		return e.printJSON(exhaustiveJSON{p.Scenario, p.Seed, p.Nodes, len(p.Ops), res.bounds, res.report, stoppedBy, failures})
+		return e.printJSON(exhaustiveJSON{p.Scenario, p.Seed, p.Nodes, len(p.Ops), res.bounds, res.report, stoppedBy, failures, remarks})
 	}
 	for i, f := range failures {
 		if i > 0 && f.replay.failure.Divergence == nil { // the summary lists them all
@@ -221,6 +231,13 @@ func (e *exhaustive) reportSearch(res searchResult, stoppedBy string, dir *folde
 	if o.Undecided > 0 {
 		fmt.Fprintf(e.stdout, "  %d undecided, such as: %s\n", o.Undecided, o.Reason)
 	}
+	for _, remark := range remarks {
+		label := "note"
+		if remark.Fails {
+			label = "not a pass"
+		}
+		fmt.Fprintln(e.stdout, remarkText(label, p.Scenario, remark))
+	}
 	fmt.Fprintln(e.stdout, e.describeVerdict(o, stoppedBy))
 	return nil
 }
@@ -229,6 +246,9 @@ func (e *exhaustive) describeVerdict(o *exhaust.Outcome, stoppedBy string) strin
 	extent, found := "complete within these bounds", "no violation"
 	if !o.Complete {
 		extent = "incomplete, stopped by " + stoppedBy
+	}
+	if gaps := o.Tally.Gaps(); len(gaps) > 0 {
+		found = "FAILED: " + collect.Join(gaps, ", ", func(gap harness.Remark) string { return gap.Summary })
 	}
 	if o.Failed > 0 {
 		if found = plural(o.Failed, e.noun) + " failed"; e.code == exitExpected {

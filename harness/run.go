@@ -139,6 +139,7 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 	}
 	r.coverFacts()
 	r.coverRoles()
+	r.coverEvidence()
 	stopped := false
 	r.watch.enterPhase(building)
 	if r.catchPanic(s.Build) {

@@ -95,7 +95,10 @@ type Scenario struct {
 	// a forbidden log line. Unlike any other property, they do not fail a sweep that never checked them.
 	Tripwires []string
 
-	// Review qualifies the verdict of a sweep, for example if its runs exercised nothing. It must depend on the tally alone, so
+	// Evidence states how runs show that each declared part of the scenario was exercised.
+	Evidence []Evidence
+
+	// Review qualifies the verdict of a sweep in ways that Evidence cannot state. It must depend on the tally alone, so
 	// that merged sweeps get the same remarks. Nil: there are none.
 	Review func(t *Tally) []Remark
 
@@ -111,12 +114,13 @@ type Remark struct {
 	Fails   bool   `json:"fails"`   // the sweep is not as expected
 }
 
-// Remarks returns those of the scenario's Review.
+// Remarks returns those on missing Evidence, and then those of the scenario's Review.
 func (t *Tally) Remarks() []Remark {
+	remarks := t.reviewEvidence()
 	if t.Scenario.Review == nil || t.Seeds == 0 {
-		return nil
+		return remarks
 	}
-	return t.Scenario.Review(t)
+	return append(remarks, t.Scenario.Review(t)...)
 }
 
 // RemarksOn returns the remarks that a sweep of just this run would get.

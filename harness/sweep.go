@@ -48,6 +48,9 @@ type Tally struct {
 	Findings []Finding // by signature
 	// Err is the Result.Err of the smallest seed that has one. Such a run ends the sweep, and is no finding.
 	Err error
+	// OnePlan is set if all runs are variations of one plan, as in an exhaustive search. However many they are, they need not show
+	// the evidence that takes many seeds.
+	OnePlan bool
 
 	errSeed uint64
 	counts  map[string]*Distribution
@@ -296,7 +299,7 @@ const MinSeeds = 200
 // large enough to tell. A demonstration is about its
 // anomaly, so nothing else is missing there.
 func (t *Tally) Missing() []string {
-	if t.Scenario.Anomaly != "" {
+	if t.Scenario.Anomaly != "" || t.OnePlan {
 		return nil
 	}
 	missing := slices.DeleteFunc(t.Checks.Missing(MinSeeds), func(p string) bool { return slices.Contains(t.Scenario.Tripwires, p) })
@@ -309,7 +312,7 @@ func (t *Tally) Missing() []string {
 // AsExpected reports whether the sweep shows what its scenario expects: every run is, nothing is missing, no remark fails it, and a
 // demonstration has shown its anomaly if the sweep is large enough.
 func (t *Tally) AsExpected() bool {
-	if t.Expected != t.Seeds || len(t.Missing()) > 0 || slices.ContainsFunc(t.Remarks(), func(r Remark) bool { return r.Fails }) {
+	if t.Expected != t.Seeds || len(t.Gaps()) > 0 {
 		return false
 	}
 	return t.Scenario.Anomaly == "" || t.Seeds < MinSeeds || t.Invalid > 0

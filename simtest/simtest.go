@@ -119,9 +119,7 @@ func Run(t *testing.T, s *harness.Scenario) {
 		t.Fatal(tally.Err)
 	}
 	for _, r := range tally.Remarks() {
-		if r.Fails {
-			t.Error(r.Detail)
-		} else {
+		if !r.Fails {
 			t.Log(r.Detail)
 		}
 	}
@@ -145,8 +143,8 @@ func Run(t *testing.T, s *harness.Scenario) {
 			t.Errorf("%d more of %d seeds failed the same way: %s", more, tally.Seeds, f.Signature)
 		}
 	}
-	for _, name := range tally.Missing() {
-		t.Errorf("in %d seeds, this never happened: %s", tally.Seeds, name)
+	for _, gap := range tally.Gaps() {
+		t.Error(gap.Detail)
 	}
 	if s.Anomaly != "" && tally.Seeds >= harness.MinSeeds && tally.Invalid == 0 {
 		t.Errorf("in %d seeds, the demonstration never showed its anomaly: %s", tally.Seeds, s.Anomaly)

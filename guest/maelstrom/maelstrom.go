@@ -161,6 +161,11 @@ func (c *Cluster) Build() harness.Progress {
 	return harness.Progress{Await: c.workload.Await, Waiting: c.describeWait}
 }
 
+// Evidence states how runs show that the workload was exercised.
+func (t Test) Evidence() []harness.Evidence {
+	return workload.Selection{t.profile().selectWorkload(t.Consistency)}.Evidence("maelstrom")
+}
+
 // Judge checks the history of a run.
 func (t Test) Judge(r *harness.Run) {
 	if t.Availability == "" && t.Workload == "echo" && onlyPartitions(r.Plan) {

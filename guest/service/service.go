@@ -78,6 +78,9 @@ type Service struct {
 
 	// Words explain the nodes' facts and messages in stories and pages.
 	Words *trace.Words
+	// Evidence states how runs show that programs used the service, and that each of its checks had something to check. That a
+	// program connects to it is demanded anyway, and is the default of Given.
+	Evidence []harness.Evidence
 	// Review adds remarks to the verdict of a sweep.
 	Review func(t *harness.Tally) []harness.Remark
 

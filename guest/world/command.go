@@ -147,30 +147,64 @@ func (w *World) listNodes(l launch, name string) (ids []sim.NodeID, ok bool) {
 	return nil, false
 }
 
-// warnings are about placeholders in arguments and variables that are not replaced. That is no error: the program may want them.
-func (w *World) warnings() (list []error) {
+// template is the text of a field whose placeholders are filled in.
+type template struct{ path, text string }
+
+// listTemplates returns the arguments and variables of all nodes, and of the client program.
+func (w *World) listTemplates() (list []template) {
+	add := func(path string, texts []string) {
+		t := template{path: path, text: strings.Join(texts, " ")}
+		if !slices.Contains(list, t) {
+			list = append(list, t)
+		}
+	}
+	addCommand := func(prefix string, args Words, env map[string]string) {
+		add(prefix+".args", args)
+		add(prefix+".env", slices.Sorted(maps.Values(env)))
+	}
+	for _, n := range w.Nodes {
+		g := n.group
+		add(w.fieldOf(g, "args"), g.Args)
+		add(w.fieldOf(g, "env"), slices.Sorted(maps.Values(g.Env)))
+		add(w.fieldOf(g, "spare_args"), g.SpareArgs)
+		addCommand(g.path+"nodes."+n.Name, n.Args, n.Env)
+		for _, v := range w.versionsOf(n) {
+			addCommand(v.path, v.Args, v.Env)
+		}
+	}
+	addCommand("clients", w.Clients.Args, w.Clients.Env)
+	return list
+}
+
+// warnings are about the parts of a spec that have no effect. They are no errors, since released versions accept them.
+func (w *World) warnings() []error {
 	w = w.resolve()
+	list := w.warnOfLiteralPlaceholders()
+	used := w.listUsedSettings()
+	for _, name := range slices.Sorted(maps.Keys(w.Settings)) {
+		if !slices.Contains(used, name) {
+			list = append(list, w.errorAt("settings."+name, "%s", describeUnusedSetting(name)))
+		}
+	}
+	for _, field := range w.listIgnoredFields() {
+		list = append(list, w.errorAt(field, "%s; move it there, or remove it", ignoredField))
+	}
+	return list
+}
+
+// warnOfLiteralPlaceholders lists the placeholders in arguments and variables that are not replaced. The program may want them.
+func (w *World) warnOfLiteralPlaceholders() (list []error) {
 	known := "{name} and {address}"
 	if !w.isPlain() {
 		known = "{name}, {address}, {index}, settings, and lists such as {members:{name}:7000}"
 	}
 	scope, seen := w.scopeOf(launch{id: 1}), map[string]bool{}
-	scan := func(path string, texts []string) {
-		text := strings.Join(texts, " ")
-		for _, name := range append(placeholder.FindAllString(text, -1), listPlaceholder.FindAllString(text, -1)...) {
-			if strings.HasPrefix(scope.Expand(name), name[:strings.IndexAny(name, ":}")+1]) && !seen[path+name] {
-				seen[path+name] = true
-				list = append(list, w.errorAt(path, "%s is passed on literally; the placeholders here are %s", name, known))
+	for _, t := range w.listTemplates() {
+		for _, name := range append(placeholder.FindAllString(t.text, -1), listPlaceholder.FindAllString(t.text, -1)...) {
+			if strings.HasPrefix(scope.Expand(name), name[:strings.IndexAny(name, ":}")+1]) && !seen[t.path+name] {
+				seen[t.path+name] = true
+				list = append(list, w.errorAt(t.path, "%s is passed on literally; the placeholders here are %s", name, known))
 			}
-		}
-	}
-	for _, g := range w.groups {
-		scan(w.fieldOf(g, "args"), g.Args)
-		scan(w.fieldOf(g, "env"), slices.Sorted(maps.Values(g.Env)))
-		scan(w.fieldOf(g, "spare_args"), g.SpareArgs)
-		for _, n := range g.Nodes {
-			scan(g.path+"nodes."+n.Name+".args", n.Args)
-			scan(g.path+"nodes."+n.Name+".env", slices.Sorted(maps.Values(n.Env)))
 		}
 	}
 	return list

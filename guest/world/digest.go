@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"hash"
+	"hash/crc32"
 	"io"
 	"os"
 	"slices"
@@ -29,18 +30,20 @@ type programKey struct {
 // newDigest starts with the world's own file. A world that was not read from one is part of the binary.
 func (w *World) newDigest() digest {
 	d := digest{sha256.New(), new([]provenance.Program), map[programKey]*openedProgram{}}
-	_ = d.addFile(w.Name)
+	_, _ = d.addFile(w.Name)
 	return d
 }
 
-func (d digest) addFile(file string) error {
+// addFile also returns a checksum of the file alone.
+func (d digest) addFile(file string) (checksum uint32, err error) {
 	f, err := os.Open(file)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer f.Close()
-	_, err = io.Copy(d, f)
-	return err
+	own := crc32.NewIEEE()
+	_, err = io.Copy(io.MultiWriter(d, own), f)
+	return own.Sum32(), err
 }
 
 func (d digest) noteProgram(built *build.Program) {

@@ -50,10 +50,11 @@ type Group struct {
 	runsClient bool // its program is that of the clients, which World.With leaves alone
 
 	// Set by World.resolve.
-	path     string       // prefix of its fields in errors: "groups.store.", or empty for the top level
-	founders []sim.NodeID // the members at the start
-	spares   []sim.NodeID
-	contents map[string]string // of Files, by path on the node; set by World.nodeOptions
+	path      string       // prefix of its fields in errors: "groups.store.", or empty for the top level
+	founders  []sim.NodeID // the members at the start
+	spares    []sim.NodeID
+	inherited []string          // of the top-level fields that come only with its program: args, spare_args, ready and versions
+	contents  map[string]string // of Files, by path on the node; set by World.nodeOptions
 }
 
 // Groups are in the order in which their nodes are numbered.
@@ -161,15 +162,46 @@ func (w *World) addGroup(group Group) *Group {
 func (w *World) applyDefaults(g *Group) {
 	if g.Program == "" && g.Versions == nil {
 		g.Program = w.Program
-		g.Args, g.SpareArgs, g.Ready = orDefault(g.Args, w.Args), orDefault(g.SpareArgs, w.SpareArgs), cmp.Or(g.Ready, w.Ready)
-		if !g.Upgrade.isSet() {
-			g.Versions, g.Upgrade = w.Versions, w.Upgrade
-		}
+		w.inheritProgramFields(g)
 	}
 	g.Module, g.Tags, g.Ldflags = cmp.Or(g.Module, w.Module), orDefault(g.Tags, w.Tags), cmp.Or(g.Ldflags, w.Ldflags)
 	g.Memory, g.Tolerates, g.Rollback = cmp.Or(g.Memory, w.Memory), cmp.Or(g.Tolerates, w.Tolerates), cmp.Or(g.Rollback, w.Rollback)
 	g.Env, g.Files = merged(w.Env, g.Env), merged(w.Files, g.Files)
 	g.IndependentNodes = g.IndependentNodes || w.IndependentNodes
+}
+
+func (w *World) inheritProgramFields(g *Group) {
+	if g.Args == nil {
+		g.Args = w.Args
+		g.inherited = append(g.inherited, "args")
+	}
+	if g.SpareArgs == nil {
+		g.SpareArgs = w.SpareArgs
+		g.inherited = append(g.inherited, "spare_args")
+	}
+	if g.Ready == (Readiness{}) {
+		g.Ready = w.Ready
+		g.inherited = append(g.inherited, "ready")
+	}
+	if !g.Upgrade.isSet() {
+		g.Versions, g.Upgrade = w.Versions, w.Upgrade
+		g.inherited = append(g.inherited, "versions")
+	}
+}
+
+// ignoredField explains the fields of listIgnoredFields.
+const ignoredField = "it applies to no node, because a group or node with its own program or value does not inherit it"
+
+// listIgnoredFields returns the fields that are set, and that no node inherits.
+func (w *World) listIgnoredFields() []string {
+	fields := w.listIgnoredUpgrades()
+	isSet := map[string]bool{"args": len(w.Args) > 0, "spare_args": len(w.SpareArgs) > 0, "ready": w.Ready != Readiness{}}
+	for _, field := range slices.Sorted(maps.Keys(isSet)) {
+		if isSet[field] && !slices.ContainsFunc(w.groups, func(g *Group) bool { return slices.Contains(g.inherited, field) }) {
+			fields = append(fields, field)
+		}
+	}
+	return fields
 }
 
 func orDefault[S ~[]string](list, fallback S) S {

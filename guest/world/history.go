@@ -127,7 +127,62 @@ func (w *World) checkHistory(r *harness.Run) {
 		result.Detail += workload.SuggestLevel(level)
 	}
 	result.Ops, result.Shown = h.findOps(read, result.Ops), h.findOps(read, result.Shown)
-	r.Checks.Add("the printed history is valid", result)
+	r.Checks.Add(historyIsValid, result)
+	countHistoryEvidence(r, read.Ops)
+}
+
+// The coverage points of a printed history.
+const (
+	historyWrites = "the printed history has a successful write"
+	historyReads  = "the printed history has a successful read"
+)
+
+func (w *World) stateHistoryEvidence() []harness.Evidence {
+	if w.Workload.History == "" {
+		return nil
+	}
+	at := w.describeField("workload.history")
+	properties := []string{formatAlways(historyIsValid)}
+	return []harness.Evidence{{
+		Point: historyWrites, Expect: harness.InMostRuns, Properties: properties, Summary: "nothing was written",
+		Detail: at + ": no write of the printed history succeeded, so it checks nothing",
+	}, {
+		Point: historyReads, Expect: harness.InMostRuns, Properties: properties, Summary: "nothing was read",
+		Detail: at + ": no read of the printed history succeeded, so no write was checked",
+	}}
+}
+
+func countHistoryEvidence(r *harness.Run, ops []*sim.Op) {
+	for _, op := range ops {
+		reads, writes := classifyOperation(op)
+		if reads && op.Outcome == sim.OK {
+			r.Situation(historyReads)()
+		}
+		if writes && op.Outcome == sim.OK {
+			r.Situation(historyWrites)()
+		}
+	}
+}
+
+// classifyOperation takes an operation for both a read and a write, as a cas or an acquire is, unless its type says otherwise.
+func classifyOperation(op *sim.Op) (reads, writes bool) {
+	switch input := op.Input.(type) {
+	case checkers.Get, checkers.SetRead, checkers.Total, checkers.BankRead, checkers.Dequeue:
+		return true, false
+	case checkers.Put, checkers.Append, checkers.SetAdd, checkers.Add, checkers.Transfer, checkers.Enqueue:
+		return false, true
+	case checkers.Txn:
+		for _, step := range input {
+			switch step.(type) {
+			case checkers.ListRead, checkers.RegisterRead:
+				reads = true
+			default:
+				writes = true
+			}
+		}
+		return reads, writes
+	}
+	return true, true
 }
 
 // findOps returns the run's operations for some of those that were read.

@@ -47,9 +47,6 @@ func (o outcome) String() string { return o.Operate.String() + " " + o.Result }
 
 // addOperators adds the operators' machines, after all others, and returns the wait until no membership is changing.
 func (ro *roster) addOperators() harness.Progress {
-	for _, name := range slices.Sorted(maps.Keys(ro.world.Operators)) {
-		ro.run.Situation(actionSucceeds(name))
-	}
 	for i := range ro.operators {
 		o := &operator{roster: ro}
 		o.id = ro.run.World.Add(func(sim.NodeID) sim.Node { return sim.Spawn(o.performQueue) })
@@ -120,6 +117,7 @@ func (ro *roster) sendSignal(f Operate, number int) {
 		ro.report(f, "is skipped: the program is not running")
 		return
 	}
+	ro.run.Situation(actionAttempted(f.Action))()
 	runOnNode(ro.run.World, f.Node, func(env sim.Env) {
 		guest.Notify(env, number)
 		ro.countSuccess(f.Action)
@@ -189,6 +187,7 @@ func (o *operator) performQueue(p *sim.Proc) {
 
 // perform reports whether an action has succeeded. A membership change does not return before it has.
 func (o *operator) perform(action string, n *nodeState) bool {
+	o.run.Situation(actionAttempted(action))()
 	switch a := o.world.Operators[action]; a.Effect {
 	case joinEffect:
 		o.join(action, n)

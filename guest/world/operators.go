@@ -359,19 +359,22 @@ func actionSucceeds(name string) string { return "the action " + name + " succee
 // failedAttempt is the prefix of the counts of an action's failed attempts, which end in their symptom.
 func failedAttempt(name string) string { return "failed " + name + ": " }
 
-// reviewActions tells of actions that never succeeded.
-func (w *World) reviewActions(t *harness.Tally, never []string) (remarks []harness.Remark) {
+func actionAttempted(name string) string { return "the action " + name + " is attempted" }
+
+// stateActionEvidence leaves out the actions that faults.without turns off.
+func (w *World) stateActionEvidence() (list []harness.Evidence) {
 	for _, name := range slices.Sorted(maps.Keys(w.Operators)) {
-		if !slices.Contains(never, actionSucceeds(name)) {
+		if !w.plans(operateKind, w.findGroup(w.Operators[name].Group)) {
 			continue
 		}
-		summary, at := "the action "+name+" never succeeded", w.describeField("operators."+name)
-		if failed := remarkOnCounts(t, failedAttempt(name), summary, at+": every attempt failed"); failed != nil {
-			failed[0].Fails = t.Seeds >= harness.MinSeeds
-			remarks = append(remarks, failed...)
-		} else if t.Seeds >= harness.MinSeeds {
-			remarks = append(remarks, harness.Remark{Summary: summary, Detail: at + ": no run attempted it"})
-		}
+		at := w.describeField("operators." + name)
+		list = append(list, harness.Evidence{
+			Point: actionAttempted(name), Expect: harness.InSomeRuns,
+			Summary: "the action " + name + " was never attempted", Detail: at + ": no run attempted it",
+		}, harness.Evidence{
+			Point: actionSucceeds(name), Given: actionAttempted(name), Expect: harness.InMostRuns, Causes: failedAttempt(name),
+			Summary: "the action " + name + " never succeeded", Detail: at + ": every attempt failed",
+		})
 	}
-	return remarks
+	return list
 }

@@ -62,7 +62,7 @@ func (w *World) factsOf(id sim.NodeID, line string) (facts []string) {
 func (w *World) tripwires() (properties []string) {
 	for _, l := range w.Output {
 		if l.Never != "" {
-			properties = append(properties, (&checkers.Property{Quantifier: checkers.Always, Name: l.Never}).String())
+			properties = append(properties, formatAlways(l.Never))
 		}
 	}
 	return properties

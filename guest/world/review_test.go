@@ -150,7 +150,7 @@ func TestNodesThatNeverCommunicateAreNoPass(t *testing.T) {
 		"{a: {args: 'listen=:1'}, b: {args: 'dial=a:2'}}":                 "the nodes never exchanged a packet",
 		"{a: {args: 'listen=:1 dial=a:1'}, b: {args: 'gossip=a:1'}}":      "the nodes never exchanged a packet",
 		"{a: {args: 'listen=:1'}, b: {args: 'dial=a:1'}, c: {args: 'x'}}": "c never exchanged a packet",
-		"1\nworkload: {program: ., args: exit=0}":                         "the workload never reached a node",
+		"1\nworkload: {program: ., args: 'sleep=1s exit=0'}":              "the workload never reached a node",
 	} {
 		tally := sweepHabits(t, "nodes: "+nodes, 2)
 		assert.Equal(t, want, strings.Join(summaries(tally), "; "), nodes)

@@ -122,6 +122,7 @@ func (ro *roster) supervise(n *nodeState, o *guest.Options) {
 		o.Env, o.Assert = append(o.Env, v.listening.Env...), v.listening.Assert
 		n.command, n.started = ro.world.commandLine(o.Args), n.version
 		n.starts++
+		ro.countVersionStart(n)
 		if n.group.Ready == (Readiness{}) {
 			ro.markReady(n)
 		}

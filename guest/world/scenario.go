@@ -54,7 +54,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if err != nil {
 		return nil, err
 	}
-	c := cluster{versions: versions, workload: load, nodes: nodes}
+	c := cluster{versions: versions, workload: load, nodes: nodes, usedSettings: w.listUsedSettings()}
 	for i, list := range versions {
 		nodes[i].Env, nodes[i].Assert = append(nodes[i].Env, list[0].listening.Env...), list[0].listening.Assert
 		c.awaitsSetup = c.awaitsSetup || assertions.CanCompleteSetup(list[0].Program)
@@ -70,9 +70,9 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 		Name: name, Doc: w.describe(),
 		Space: w.faultSpace(), Tail: tail, Names: w.nodeNames(), Digest: inputs.finish(nodes), Programs: *inputs.programs,
 		Facts: []string{"Started", "Ended"}, Events: programEvents, Memory: shared, Tripwires: w.tripwires(),
-		Review: func(t *harness.Tally) []harness.Remark { return w.reviewSweep(t, nodes) },
-		Build:  func(r *harness.Run) { w.buildRun(r, c) },
-		Fits:   w.checkPlan,
+		Evidence: w.stateEvidence(c), Review: w.reviewSweep,
+		Build: func(r *harness.Run) { w.buildRun(r, c) },
+		Fits:  w.checkPlan,
 	}
 	if w.Maelstrom.Workload != "" {
 		s.Judge = w.Maelstrom.Judge
@@ -114,6 +114,7 @@ type cluster struct {
 	workloadOptions guest.Options
 	client          *openedProgram // may be nil
 	awaitsSetup     bool           // one of the programs can call SetupComplete
+	usedSettings    []string
 }
 
 // onExt4 returns the cluster with ext4's durability rules.
@@ -152,7 +153,8 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 		file, known = built.File, built.Assertions
 		inputs.noteProgram(built)
 	}
-	if err := inputs.addFile(file); err != nil {
+	checksum, err := inputs.addFile(file)
+	if err != nil {
 		return nil, err
 	}
 	key := programKey{o.Dir, o.Package, o.Tags, o.Ldflags, o.Counters != nil}
@@ -166,7 +168,7 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 	if o.Counters != nil {
 		opened.Cover(o.Counters)
 	}
-	inputs.opened[key] = &openedProgram{opened, known}
+	inputs.opened[key] = &openedProgram{Program: opened, assertions: known, checksum: checksum}
 	return inputs.opened[key], nil
 }
 
@@ -279,6 +281,7 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	contact := w.watchContacts(r)
 	loopback := &loopbackLog{run: r}
 	ro := w.newRoster(r, c.versions)
+	countSettings(r, c.usedSettings)
 	w.addNodes(ro, c, bench, contact, loopback)
 	running := watchPrograms(ro, w.watchOutput(ro))
 	if c.awaitsSetup && w.honoursSetup() {
@@ -302,7 +305,7 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	}
 	if c.workload != nil {
 		expectAssertions(r, c.workload.assertions)
-		await("the workload ends", withCause(running, w.addWorkload(r, c.workload.Program, c.workloadOptions, loopback)))
+		await(workloadEnds, withCause(running, w.addWorkload(r, c.workload.Program, c.workloadOptions, loopback)))
 	}
 	if len(w.Operators) > 0 {
 		changes := ro.addOperators()

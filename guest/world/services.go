@@ -346,14 +346,26 @@ func (w *World) extendWithServices(scenario *harness.Scenario) {
 	}
 }
 
-func (w *World) reviewServices(t *harness.Tally, never []string) []harness.Remark {
+func (w *World) stateServiceEvidence() (list []harness.Evidence) {
+	for _, s := range w.services {
+		list = append(list, harness.Evidence{
+			Point: s.contactName(), Summary: s.spec.Name + " was never used",
+			Detail: w.describeField(s.path()) + ": no program connected to the service; its host name is " + s.spec.Name,
+		})
+		for _, e := range s.Evidence {
+			e.Given = cmp.Or(e.Given, s.contactName())
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+func (w *World) reviewServices(t *harness.Tally) []harness.Remark {
 	remarks := remarkOnCounts(t, unsupportedRequest, "unsupported requests",
 		"programs sent requests that a service does not implement, and got the protocol's error for that")
 	for _, s := range w.services {
-		if slices.Contains(never, s.contactName()) {
-			remarks = append(remarks, harness.Remark{Fails: true, Summary: s.spec.Name + " was never used",
-				Detail: w.describeField(s.path()) + ": no program connected to the service; its host name is " + s.spec.Name})
-		} else if s.Review != nil {
+		unused := t.Valid > 0 && slices.Contains(t.Uncovered(), s.contactName())
+		if s.Review != nil && !unused {
 			remarks = append(remarks, s.Review(t)...)
 		}
 	}

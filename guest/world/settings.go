@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -137,4 +138,43 @@ func (w *World) checkPlannedSettings(p nemesis.Plan) error {
 		}
 	}
 	return nil
+}
+
+func settingIsUsed(name string) string { return "the setting " + name + " reaches a program" }
+
+func describeUnusedSetting(name string) string {
+	return fmt.Sprintf("no argument, variable, file or operator request contains {%s}, so its values are never tested", name)
+}
+
+// listUsedSettings returns the settings whose placeholder is filled in somewhere. The groups' files must have been read.
+func (w *World) listUsedSettings() []string {
+	var texts []string
+	for _, t := range w.listTemplates() {
+		texts = append(texts, t.text)
+	}
+	for _, g := range w.groups {
+		texts = slices.AppendSeq(texts, maps.Values(g.contents))
+	}
+	for _, a := range w.Operators {
+		texts = append(texts, a.Request, a.Body)
+		texts = slices.AppendSeq(texts, maps.Values(a.Header))
+	}
+	all := strings.Join(texts, " ")
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.Settings)), func(name string) bool { return !strings.Contains(all, "{"+name+"}") })
+}
+
+func countSettings(r *harness.Run, used []string) {
+	for _, name := range used {
+		r.Situation(settingIsUsed(name))()
+	}
+}
+
+func (w *World) stateSettingEvidence() (list []harness.Evidence) {
+	for _, name := range slices.Sorted(maps.Keys(w.Settings)) {
+		list = append(list, harness.Evidence{
+			Point: settingIsUsed(name), Expect: harness.InSomeRuns, Summary: "the setting " + name + " is unused",
+			Detail: w.describeField("settings."+name) + ": " + describeUnusedSetting(name),
+		})
+	}
+	return list
 }

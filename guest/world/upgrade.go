@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -66,6 +67,7 @@ func (ro *roster) upgrade(f Upgrade, on *nemesis.Scene) {
 	} else {
 		ro.run.Contents.Add("upgrades", 1)
 	}
+	ro.run.Situation(upgradeBegins(n.group, f.Version-1))()
 	n.version = f.Version - 1
 	ro.terminate(n, func() bool { return n.started != n.version })
 }
@@ -164,4 +166,88 @@ func (w *World) checkPlannedUpgrades(p nemesis.Plan) error {
 		reached[f.Node] = to
 	}
 	return nil
+}
+
+// The coverage points of a group's version, which is counted from 0.
+func upgradeBegins(g *Group, version int) string {
+	return fmt.Sprintf("%s changes to version %d", g.title(), version+1)
+}
+
+func versionStarts(g *Group, version int) string {
+	return fmt.Sprintf("%s runs version %d", g.title(), version+1)
+}
+
+func versionDiffers(g *Group, version int) string {
+	return fmt.Sprintf("version %d of %s differs from the one before", version+1, g.title())
+}
+
+// countVersionStart counts the start of a node's program in a later version than the first.
+func (ro *roster) countVersionStart(n *nodeState) {
+	if n.version == 0 {
+		return
+	}
+	ro.run.Situation(versionStarts(n.group, n.version))()
+	earlier := n.launch
+	earlier.version--
+	earlierArgs, earlierEnv := ro.world.expandCommand(earlier)
+	args, env := ro.world.expandCommand(n.launch)
+	sameCode := n.versions[n.version].checksum == n.versions[earlier.version].checksum
+	if !sameCode || !slices.Equal(args[1:], earlierArgs[1:]) || !slices.Equal(env, earlierEnv) {
+		ro.run.Situation(versionDiffers(n.group, n.version))()
+	}
+}
+
+// stateUpgradeEvidence demands that each version runs. Equal versions are no failure, since --against gives them to every program
+// that a change leaves alone.
+func (w *World) stateUpgradeEvidence() (list []harness.Evidence) {
+	for _, field := range w.listIgnoredUpgrades() {
+		list = append(list, harness.Evidence{
+			Point: field + " applies to a node", Summary: field + " applies to no node",
+			Detail: w.describeField(field) + ": " + ignoredField + ", so no such upgrade was tested",
+		})
+	}
+	for _, g := range w.groups {
+		ids := w.upgradable(g)
+		if len(ids) == 0 || !w.plans(upgradeKind, g) {
+			continue
+		}
+		versions := w.versionsOf(w.Nodes[ids[0]-1])
+		for i := 1; i < len(versions); i++ {
+			at := w.describeField(versions[i].path)
+			name := fmt.Sprintf("version %d of %s", i+1, g.title())
+			list = append(list, harness.Evidence{
+				Point: versionStarts(g, i), Given: upgradeBegins(g, i), Expect: harness.InMostRuns,
+				Summary: name + " never ran", Detail: at + ": no node started in this version, so the upgrade was not tested",
+			}, harness.Evidence{
+				Point: versionDiffers(g, i), Given: versionStarts(g, i), Expect: harness.Optionally,
+				Summary: "the upgrade to " + name + " changes nothing",
+				Detail:  at + ": its program, arguments and environment are identical to the previous version's, so the upgrade is only a restart",
+			})
+		}
+	}
+	return list
+}
+
+// listIgnoredUpgrades returns the fields upgrade and versions that every node overrides.
+func (w *World) listIgnoredUpgrades() (fields []string) {
+	add := func(prefix string, upgrade Version, versions []Version) {
+		if upgrade.isSet() {
+			fields = append(fields, prefix+"upgrade")
+		} else if len(versions) > 0 {
+			fields = append(fields, prefix+"versions")
+		}
+	}
+	inherited := false
+	for _, g := range w.groups {
+		runsGroupProgram := slices.ContainsFunc(g.ids(), func(id sim.NodeID) bool { return w.Nodes[id-1].Program == "" })
+		if slices.Contains(g.inherited, "versions") {
+			inherited = inherited || runsGroupProgram
+		} else if !runsGroupProgram {
+			add(g.path, g.Upgrade, g.Versions)
+		}
+	}
+	if !inherited {
+		add("", w.Upgrade, w.Versions)
+	}
+	return fields
 }

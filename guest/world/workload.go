@@ -25,10 +25,18 @@ type Workload struct {
 	Consistency string `yaml:"consistency"` // of such a history
 }
 
+// The properties of a workload.
+const (
+	workloadIsRight = "the workload gets right answers"
+	workloadEnds    = "the workload ends"
+	historyIsValid  = "the printed history is valid"
+)
+
 // openedProgram is a program that is ready to run, with the assertions that it is known to make.
 type openedProgram struct {
 	*guest.Program
 	assertions []build.Assertion
+	checksum   uint32 // of its file
 }
 
 // openWorkload returns nil if there is none.
@@ -73,23 +81,36 @@ func (w *World) addWorkload(r *harness.Run, program *guest.Program, o guest.Opti
 	}
 	o.Preemption = preemptWorkload(r)
 	id := r.AddBystander(program.Nodes(o))
-	content := r.Checks.Always("the workload gets right answers")
+	content := r.Checks.Always(workloadIsRight)
 	r.World.Watch(func(s *sim.Step) {
 		end, ends := s.Payload.(guest.Ended)
 		if !ends || s.Node != id {
 			return
 		}
 		ended = true
+		countIfFaulted(r, workloadMeetsFault)
 		content.Check(end.Code == 0, func() string {
 			return fmt.Sprintf("it exited with code %d after printing: %s%s", end.Code, diagnoseExit(r, end, &panics, said), loopback.explain())
 		})
 	})
 	return harness.Progress{
-		Await: func() (uint64, bool) { return 0, ended },
+		Await: func() (uint64, bool) {
+			if ended {
+				countIfFaulted(r, faultInjected)
+			}
+			return 0, ended
+		},
 		Waiting: func() string {
 			r.Diagnose(harness.Diagnosis{Symptom: symptomOf(said)})
 			return "its last output: " + said
 		},
+	}
+}
+
+// countIfFaulted counts a coverage point if a fault has been injected by now.
+func countIfFaulted(r *harness.Run, point string) {
+	if r.World.Count(sim.KindFault) > 0 {
+		r.Situation(point)()
 	}
 }
 

@@ -162,7 +162,8 @@ func scenarioOfServers(w *World, servers func(sim.NodeID) sim.Node) *harness.Sce
 		served.Budget = time.Minute
 		r.Liveness("clients are served", served)
 	}}
-	s.Review = func(t *harness.Tally) []harness.Remark { return w.reviewClients(t, t.Uncovered()) }
+	s.Evidence = w.stateClientEvidence()
+	s.Review = w.reviewSweep
 	s.Space.Faults, s.Space.Budget = nil, nemesis.Budget{}
 	return s
 }

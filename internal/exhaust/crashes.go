@@ -53,6 +53,7 @@ func Crashes(ctx context.Context, s *harness.Scenario, p nemesis.Plan, b CrashBo
 		return nil, fmt.Errorf("crashes would start at %v, but the workload ends at %v; start earlier", b.Start, p.Duration)
 	}
 	r := &x.report
+	r.Outcome = newOutcome(s)
 	versions, err := x.recordBaseline(p.Duration)
 	if err != nil || r.Failed > 0 {
 		return r, err
@@ -169,6 +170,7 @@ func (x *crashSearch) recordBaseline(until time.Duration) ([]*diskVersion, error
 		x.report.addResult(&first)
 		return nil, first.Err
 	}
+	x.report.Tally.Add(&first) // no crash keeps this run from showing its evidence
 	nodes := slices.DeleteFunc(run.Servers(), func(id sim.NodeID) bool {
 		return run.Disk(id) == nil || x.scenario.Space.Exempts("crash", id)
 	})

@@ -41,6 +41,14 @@ type Outcome struct {
 	Undecided int        `json:"undecided"`               // tried, but a checker reached no verdict
 	Reason    string     `json:"undecided_why,omitempty"` // of the first of those
 	Failures  []*Failure `json:"-"`
+	// Tally sums the runs that were judged. A search without a failure is a pass only if it has no Gaps.
+	Tally *harness.Tally `json:"-"`
+}
+
+func newOutcome(s *harness.Scenario) Outcome {
+	tally := harness.NewTally(s)
+	tally.OnePlan = true
+	return Outcome{Tally: tally}
 }
 
 // Failure is the first of the runs that have one signature.
@@ -51,6 +59,7 @@ type Failure struct {
 
 func (o *Outcome) addResult(r *harness.Result) {
 	o.Tried++
+	o.Tally.Add(r)
 	switch r.Verdict {
 	case checkers.Valid:
 	case checkers.Invalid:

@@ -52,6 +52,7 @@ func Schedules(ctx context.Context, s *harness.Scenario, p nemesis.Plan, b Sched
 	}
 	x.pending[0] = []*prefix{{left: b.Budget}}
 	r := &x.report
+	r.Outcome = newOutcome(s)
 	r.Deviations, r.Delays = -1, x.fault.Servers.Delays
 	for level := range x.pending {
 		if err := x.searchLevel(ctx, level); err != nil {

@@ -116,7 +116,7 @@ var rules = []rule{
 	{pkg: "internal/shortage"},
 	{pkg: "internal/checkout", ours: "internal/cache"},
 	{pkg: "guest/service", ours: "guest/internal/inet guest/internal/tcp harness nemesis trace sim", linted: true},
-	{pkg: "internal/services/s3", ours: "guest/service internal/s3route models/objectstore nemesis/objectfaults nemesis trace sim clock"},
+	{pkg: "internal/services/s3", ours: "guest/service harness internal/s3route models/objectstore nemesis/objectfaults nemesis trace sim clock"},
 	{pkg: "internal/services/kafka", ours: "guest guest/service internal/kafka internal/wire internal/collect harness checkers nemesis sim clock",
 		others: "github.com/twmb/franz-go github.com/klauspost/compress github.com/pierrec/lz4/v4"},
 	{pkg: "guest/world", ours: "guest/internal/stall internal/preempt internal/interleave internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/logline internal/runlog", others: "go.yaml.in/yaml/v3"},

@@ -132,9 +132,7 @@ func (c *Client) complete(op sim.Operation, rec *record, r *Request, reply *Repl
 			return sim.Info
 		}
 	}
-	if o == compareAndSet && reply.Result.OK {
-		c.clients.countSwap()
-	}
+	c.countEvidence(o, r, &reply.Result)
 	if c.clients.Show != nil {
 		op.OK(reply.Shown)
 	} else {

@@ -47,21 +47,13 @@ type Clients struct {
 	rounds   map[*Selected]int      // of final reads, so far
 	progress uint64                 // steps of the final phase that are complete
 	done     bool
-
-	countSwap func()
 }
-
-// CASSucceeds is the coverage point of a cas that swaps.
-const CASSucceeds = "a cas swaps"
 
 // Start adds the plan's clients to a run.
 func Start(r *harness.Run, config Config) *Clients {
 	cs := &Clients{
 		Config: config, run: r, list: make([]*Client, r.Plan.Clients), done: r.Plan.Clients == 0,
 		records: map[int]*record{}, keys: map[*Selected][]string{}, rounds: map[*Selected]int{},
-	}
-	if slices.ContainsFunc(cs.Workloads, func(w *Selected) bool { return slices.Contains(w.Offered, compareAndSet) }) {
-		cs.countSwap = r.Situation(CASSucceeds)
 	}
 	r.AddClients(func(number int, ops []nemesis.Op) sim.Node {
 		return &clientNode{clients: cs, Node: sim.Spawn(func(p *sim.Proc) {

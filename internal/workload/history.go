@@ -67,11 +67,8 @@ func Judge(r *harness.Run) {
 			result.Detail += describeWeakerLevel(w, h)
 		}
 		result.Detail = r.Scenario.Rename(r.Plan, result.Detail) // checkers know nodes by number
-		if w.prefix != "" {
-			property = w.Name + ": " + property
-		}
 		result.Ops, result.Shown = cs.restoreOriginals(result.Ops), cs.restoreOriginals(result.Shown)
-		cs.run.Checks.Add(property, result)
+		cs.run.Checks.Add(w.qualify(property), result)
 	}
 }
 

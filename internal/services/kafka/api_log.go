@@ -24,6 +24,9 @@ func (x *exchange) serveProduce(in *kmsg.ProduceRequest) {
 	}
 	x.cluster.trails.noteProduce(x, q)
 	submit(x, q, func(r *model.ProduceResponse) {
+		for _, produced := range r.Partitions {
+			x.cluster.countUse(produced.Err, true)
+		}
 		switch out := buildProduceResponse(in, validity, r.Partitions); {
 		case in.Acks != 0:
 			x.respond(out)
@@ -75,6 +78,9 @@ func (x *exchange) serveFetch(in *kmsg.FetchRequest) {
 	}
 	submit(x, q, func(r *model.FetchResponse) {
 		x.cluster.trails.noteFetch(x, q, r)
+		for _, fetched := range r.Partitions {
+			x.cluster.countUse(fetched.Err, len(fetched.Batches) > 0)
+		}
 		out, results := kmsg.NewPtrFetchResponse(), r.Partitions
 		for _, t := range in.Topics {
 			topic := kmsg.FetchResponseTopic{Topic: t.Topic}

@@ -31,6 +31,7 @@ func (x *exchange) serveMetadata(in *kmsg.MetadataRequest) {
 			out.Brokers = append(out.Brokers, c.addresses[c.brokerID(id)-1])
 		}
 		for _, t := range r.Topics {
+			c.countUnknownTopic(t)
 			out.Topics = append(out.Topics, c.encodeTopic(t, r.Brokers))
 		}
 		x.respond(out)
@@ -71,6 +72,9 @@ func (x *exchange) serveCreateTopics(in *kmsg.CreateTopicsRequest) {
 		}
 	}
 	submit(x, q, func(r *model.ErrorsResponse) {
+		for _, code := range r.Errs {
+			x.cluster.countUse(code, false)
+		}
 		out, results, submitted := kmsg.NewPtrCreateTopicsResponse(), r.Errs, q.Topics
 		for i, t := range in.Topics {
 			topic, code := kmsg.NewCreateTopicsResponseTopic(), validity[i]

@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -59,6 +58,7 @@ func (c *cluster) instance() *service.Instance {
 	return &service.Instance{Node: c.newBroker, Inject: c.injectFault, Output: c.emitLine, Views: c.listViews, Judge: func() {
 		for _, p := range c.pipelines {
 			p.judge()
+			p.countEvidence()
 		}
 	}}
 }
@@ -179,22 +179,6 @@ func (c *cluster) listViews() (views []harness.View) {
 		views = append(views, p.buildView())
 	}
 	return views
-}
-
-// pipelineHasRecords names a coverage point.
-func (d *deployment) pipelineHasRecords(i int) string {
-	return fmt.Sprintf("%s.pipelines[%d] has records", d.name, i)
-}
-
-func (d *deployment) reviewSweep(t *harness.Tally) (remarks []harness.Remark) {
-	for i, p := range d.Pipelines {
-		if t.Valid > 0 && slices.Contains(t.Uncovered(), d.pipelineHasRecords(i)) {
-			remarks = append(remarks, harness.Remark{Fails: true, Summary: "a pipeline had no records", Detail: fmt.Sprintf(
-				"services.%s.pipelines[%d]: nothing appeared in %v, so it checked nothing; correct from, or give the topic a feed",
-				d.name, i, &p.From)})
-		}
-	}
-	return remarks
 }
 
 // unixMillis uses the date at which the clocks of real programs start.

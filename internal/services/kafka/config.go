@@ -94,7 +94,7 @@ func (c *config) Open(name string) (*service.Service, error) {
 	d := c.deploy(name)
 	s := &service.Service{
 		Suffers: func(kind string) bool { return !slices.Contains(destructiveFaults, kind) },
-		Words:   model.Words, Review: d.reviewSweep,
+		Words:   model.Words, Evidence: d.stateEvidence(), Review: d.reviewSweep,
 		// By default, clients wait 45 s for a lost member, and up to a minute for a rebalance.
 		FaultTime: time.Minute, Recovery: 3 * time.Minute,
 		Start: func(r *service.Run) *service.Instance { return d.startCluster(r).instance() },

@@ -57,16 +57,19 @@ func (c *config) Open(name string) (*service.Service, error) {
 		return nil, service.Errorf("latency", "%v is out of range; use more than 0s and up to 1m, such as 20ms", c.Latency)
 	}
 	endpoint := fmt.Sprintf("http://%s:%d", name, c.Port)
+	used := usage{service: name, buckets: c.Buckets}
 	return &service.Service{
 		Nodes: []string{name}, Aliases: []string{"*." + name},
 		Env: map[string]string{
 			"AWS_ENDPOINT_URL": endpoint, "AWS_ENDPOINT_URL_S3": endpoint, "AWS_REGION": region, "AWS_DEFAULT_REGION": region,
 			"AWS_ACCESS_KEY_ID": "seedbed", "AWS_SECRET_ACCESS_KEY": "seedbed-secret", "AWS_EC2_METADATA_DISABLED": "true",
 		},
-		Suffers: func(kind string) bool { return slices.Contains(networkFaults, kind) },
-		Words:   &trace.Words{Says: []trace.Saying{{Match: `^Served\{(.*)\}$`, Say: "serves $1"}}},
+		Suffers:  func(kind string) bool { return slices.Contains(networkFaults, kind) },
+		Words:    &trace.Words{Says: []trace.Saying{{Match: `^Served\{(.*)\}$`, Say: "serves $1"}}},
+		Evidence: used.stateEvidence(),
 		Start: func(r *service.Run) *service.Instance {
 			c.enforceLimit(r, name)
+			used.countRequests(r)
 			return &service.Instance{Node: func(sim.NodeID) sim.Node { return c.newNode(r.Unsupported) }}
 		},
 	}, nil

@@ -33,6 +33,11 @@ func main() {
 			fmt.Print(value)
 		case "exit":
 			os.Exit(int(value[0] - '0'))
+		case "sleep":
+			pause, _ := time.ParseDuration(value)
+			time.Sleep(pause)
+		case "upload": // an object to this bucket, every second
+			go upload(value)
 		case "once": // on each disk
 			if os.Mkdir("done", 0o755) != nil {
 				time.Sleep(time.Hour)
@@ -132,5 +137,14 @@ func gossip(peer string) {
 	for range 20 {
 		conn.WriteTo([]byte("hello"), to)
 		time.Sleep(time.Second)
+	}
+}
+
+func upload(bucket string) {
+	for range time.Tick(time.Second) {
+		if conn, err := net.DialTimeout("tcp", "s3:9000", time.Second); err == nil {
+			fmt.Fprintf(conn, "PUT /%s/key HTTP/1.1\r\nHost: s3\r\nContent-Length: 1\r\n\r\nx", bucket)
+			defer conn.Close()
+		}
 	}
 }
