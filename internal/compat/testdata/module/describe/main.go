@@ -29,6 +29,8 @@ func describe(v reflect.Value) any {
 	}
 	parts := map[string]any{}
 	switch v.Kind() {
+	case reflect.Pointer:
+		return describe(v.Elem())
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if field := v.Type().Field(i); field.IsExported() && !v.Field(i).IsZero() {

@@ -1,0 +1,4 @@
+program: ../vault.wasm
+args: assert nothing
+nodes: 1
+faults: {time: 1s, all_end: true}

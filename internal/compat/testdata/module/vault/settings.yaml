@@ -1,0 +1,6 @@
+program: ../vault.wasm
+args: "{mode}"
+nodes: 1
+clients: {program: ../vault.wasm, args: client, operations: [get, put], keys: 2, rate: 15, timeout: 500ms}
+faults: {time: 3s, all_end: true}
+settings: {mode: [durable, forgetful]}
