@@ -27,8 +27,8 @@ const (
 var asserting = []string{"github.com/seedbed-sim/seedbed/assert", "github.com/seedbed-sim/seedbed/sdk", sdk}
 
 // findAssertions lists the assertions with constant messages whose calls are in the linked program. For tests it lists only those
-// of the tested module, as tests need not cover their dependencies.
-func (p *preparation) findAssertions(file string) (found []Assertion, err error) {
+// of the tested module, as tests need not cover their dependencies. own are those in the package that is built.
+func (p *preparation) findAssertions(file string) (found, own []Assertion, err error) {
 	var program *linkedProgram // is read if there is a call to look for
 	sources := newSources(p.packages)
 	for _, l := range p.packages {
@@ -39,17 +39,23 @@ func (p *preparation) findAssertions(file string) (found []Assertion, err error)
 		for _, c := range sources.assertionCalls(l) {
 			if program == nil {
 				if program, err = readLinked(file); err != nil {
-					return nil, err
+					return nil, nil, err
 				}
 			}
 			// Live code may share its line with a dead call, but then the message is gone.
 			linked := program.hasString(c.Message) && program.hasLine(l.trimmedPath(c.file), c.line)
-			if linked && !slices.Contains(found, c.Assertion) && (c.table == "" || p.usesTable(program, l, c.table)) {
+			if !linked || c.table != "" && !p.usesTable(program, l, c.table) {
+				continue
+			}
+			if !slices.Contains(found, c.Assertion) {
 				found = append(found, c.Assertion)
+			}
+			if l.Dir == p.dirOfTests && !slices.Contains(own, c.Assertion) {
+				own = append(own, c.Assertion)
 			}
 		}
 	}
-	return found, nil
+	return found, own, nil
 }
 
 // usesTable reports whether linked code names a package-level map. The linker keeps the closures in such a map even if nothing uses it.

@@ -46,8 +46,9 @@ type Program struct {
 	Release string        // of Go, such as "go1.26.8"
 	Took    time.Duration // little, if the program was there and had not changed
 
-	Assertions []Assertion // that some run must come to
-	Deviations []Obstacle  // packages that are built otherwise than in production
+	Assertions    []Assertion // that some run must come to
+	OwnAssertions []Assertion // those of them in the package itself, or in its tests
+	Deviations    []Obstacle  // packages that are built otherwise than in production
 
 	Modules []provenance.Module // of its packages
 }
@@ -92,13 +93,13 @@ func (p *preparation) build(ctx context.Context, file string) (_ *Program, err e
 	if err != nil {
 		return nil, err
 	}
-	assertions, err := p.findAssertions(file)
+	assertions, own, err := p.findAssertions(file)
 	if err != nil {
 		return nil, err
 	}
 	return &Program{
 		File: file, Package: p.main.ImportPath, Module: p.main.modulePath(), Release: p.release, Took: time.Since(p.start),
-		Assertions: assertions, Deviations: p.listDeviations(), Modules: p.listModules(),
+		Assertions: assertions, OwnAssertions: own, Deviations: p.listDeviations(), Modules: p.listModules(),
 	}, nil
 }
 

@@ -20,8 +20,11 @@ func (r *Run) runningTests() (list []*Test) {
 // blameEnd decides which tests fail if the program has ended in the middle of them, and gives them its crash report. Tests that
 // were only cut short by another's crash have not failed.
 func (r *Run) blameEnd() {
-	if r.End.Code == 0 {
+	if r.endedWell() {
 		return
+	}
+	if r.End.Code == 0 && r.conclusion == "" {
+		r.End.Why = "the program exited with code 0 in the middle of its tests"
 	}
 	suspects, crash := r.runningTests(), r.crashReport()
 	if t := r.current; t != nil && len(crash) > 0 && len(t.Lines) >= len(crash) {
@@ -42,6 +45,15 @@ func (r *Run) blameEnd() {
 			t.blamed = true
 		}
 	}
+}
+
+// endedWell does not trust the exit code alone: TestMain may discard the result of m.Run, and a test may call syscall.Exit.
+func (r *Run) endedWell() bool {
+	if r.End.Code != 0 || r.conclusion == "FAIL" {
+		return false
+	}
+	// The conclusion is lost if a test has replaced os.Stdout.
+	return r.conclusion == "PASS" || !slices.ContainsFunc(r.Tests, func(t *Test) bool { return t.Outcome == "" || t.Outcome == "FAIL" })
 }
 
 // crashReport is what the runtime printed when a panic or a fatal error ended the program, or nothing.
@@ -87,7 +99,7 @@ func (r *Run) Unable() (list []*Test) {
 
 // Passed reports whether nothing failed that could have succeeded.
 func (r *Run) Passed() bool {
-	return r.End.Code == 0 && !r.violated || !r.orphaned && len(r.Failed()) == 0 && len(r.Unable()) > 0
+	return r.endedWell() && !r.violated || !r.orphaned && len(r.Failed()) == 0 && len(r.Unable()) > 0
 }
 
 const program = "the program"

@@ -25,6 +25,9 @@ type Run struct {
 
 	suspects string // the goroutines that matter, if it hangs; see explainHang
 
+	conclusion  string // PASS or FAIL, as m.Run prints it last; empty if it has not returned
+	assertOpens int    // see guest.Options.AssertOpened
+
 	held     map[assertion]bool
 	violated bool // an assertion was
 	orphaned bool // an assertion was violated, or the program crashed, outside all tests
@@ -98,7 +101,8 @@ func (r *Run) handleTestEvent(line string) {
 		if r.current = r.findTest(name); r.current != nil {
 			r.current.paused = what == "PAUSE"
 		}
-	case "PASS":
+	case "PASS", "FAIL":
+		r.conclusion = what
 		if r.violated {
 			line = "FAIL"
 		}

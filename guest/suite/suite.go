@@ -88,8 +88,8 @@ func (s *Suite) runSchedule(seed uint64, schedule *preempt.Schedule, log *preemp
 	day := sim.NewStream(seed, "time of day").At(0) % uint64(24*time.Hour)
 	o := guest.Options{
 		Args: args, Env: append([]string{"PWD=" + s.Folder, "HOME=/tmp"}, s.Env...), Files: s.Files, Preemption: preemption,
-		Limits: s.Limits,
-		Delay:  time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.handleLine(line) },
+		Limits: s.Limits, AssertOpened: func(_ *guest.Program, times int) { r.assertOpens = times },
+		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.handleLine(line) },
 	}
 	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) { r.handleAssertion(test, hit) })
 	w.Add(s.Program.Nodes(o))

@@ -32,6 +32,38 @@ func emitAssertions(p *guest.Program, o *guest.Options) {
 	assertions.ListenForSetup(p, o, func(env sim.Env) { env.Emit(SetupComplete{}) })
 }
 
+// stateSDKEvidence has an entry for each program that links an assertion SDK. Faults may keep any program from starting, and only
+// some plans run a given version.
+func (c cluster) stateSDKEvidence() (list []harness.Evidence) {
+	stated := map[*openedProgram]bool{}
+	state := func(p *openedProgram, expect harness.Frequency) {
+		if p != nil && p.sdks > 0 && !stated[p] {
+			stated[p] = true
+			list = append(list, assertions.StateEvidence(p.field, expect))
+		}
+	}
+	state(c.workload, harness.InEveryRun)
+	state(c.client, harness.InMostRuns)
+	for _, versions := range c.versions {
+		state(versions[0].openedProgram, harness.InMostRuns)
+		for _, later := range versions[1:] {
+			state(later.openedProgram, harness.InSomeRuns)
+		}
+	}
+	return list
+}
+
+// countHeardSDKs returns the guest.Options.AssertOpened of a machine that runs these programs.
+func countHeardSDKs(r *harness.Run, programs ...*openedProgram) func(*guest.Program, int) {
+	return func(running *guest.Program, opens int) {
+		for _, p := range programs {
+			if p.Program == running && p.sdks > 0 && opens >= p.sdks {
+				r.Situation(assertions.NamePoint(p.field))()
+			}
+		}
+	}
+}
+
 // propertyName is the property that an assertion is about.
 func propertyName(checks *checkers.Set, kind, message string) *checkers.Property {
 	switch kind {

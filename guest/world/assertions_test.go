@@ -66,3 +66,27 @@ func TestAssertionsOfTheAntithesisSDK(t *testing.T) {
 		assert.Equal(t, want.held, held, said)
 	}
 }
+
+func TestAnSDKMustBeHeard(t *testing.T) {
+	enabled := Tags{"enable_antithesis_sdk"}
+	for name, c := range map[string]struct {
+		world          World
+		evidence, gaps int
+	}{
+		"assert":       {World{Folder: "testdata/ledger"}, 1, 0},
+		"enabled":      {World{Folder: "testdata/sdk", Tags: enabled}, 1, 0},
+		"compiled out": {World{Folder: "testdata/sdk"}, 0, 0},
+		"redirected":   {World{Folder: "testdata/sdk", Tags: enabled, Env: map[string]string{"ANTITHESIS_SDK_LOCAL_OUTPUT": "/tmp/a"}}, 1, 1},
+	} {
+		w := &c.world
+		w.Name, w.Program, w.Nodes = name, ".", Count(1)
+		s, err := w.Scenario(t.Context(), t.Output())
+		require.NoError(t, err)
+		tally := harness.NewTally(s)
+		tally.OnePlan = true
+		tally.Add(new(s.Run(s.Calm(1), harness.Options{})))
+		require.EqualValues(t, 1, tally.Valid, name)
+		assert.Len(t, s.Evidence, c.evidence, name)
+		assert.Len(t, tally.Gaps(), c.gaps, name)
+	}
+}

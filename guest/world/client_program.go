@@ -161,6 +161,7 @@ func (w *World) addClientMachine(r *harness.Run, program *openedProgram) {
 	o := guest.Options{Name: clientName, Hosts: w.hosts(), Aliases: w.aliases(), Memory: int64(w.Memory), Limits: w.Limits.inBytes()}
 	expectAssertions(r, program.assertions)
 	emitAssertions(program.Program, &o)
+	o.AssertOpened = countHeardSDKs(r, program)
 	w.connectClientProgram(r, id, &o)
 	lastLine, panics := "nothing", panicLog{}
 	o.Line = func(env sim.Env, line string) {

@@ -39,6 +39,7 @@ func (w *World) stateEvidence(c cluster) []harness.Evidence {
 		w.stateServiceEvidence(),
 		w.stateUpgradeEvidence(),
 		w.stateSettingEvidence(),
+		c.stateSDKEvidence(),
 	)
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/assertions"
 	"github.com/seedbed-sim/seedbed/internal/cache"
 	"github.com/seedbed-sim/seedbed/internal/codecover"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/runlog"
 	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -168,7 +169,7 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 	if o.Counters != nil {
 		opened.Cover(o.Counters)
 	}
-	inputs.opened[key] = &openedProgram{Program: opened, assertions: known, checksum: checksum}
+	inputs.opened[key] = &openedProgram{Program: opened, assertions: known, checksum: checksum, field: field, sdks: assertions.CountSDKs(opened)}
 	return inputs.opened[key], nil
 }
 
@@ -305,6 +306,7 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	}
 	if c.workload != nil {
 		expectAssertions(r, c.workload.assertions)
+		c.workloadOptions.AssertOpened = countHeardSDKs(r, c.workload)
 		await(workloadEnds, withCause(running, w.addWorkload(r, c.workload.Program, c.workloadOptions, loopback)))
 	}
 	if len(w.Operators) > 0 {
@@ -322,6 +324,7 @@ func (w *World) addNodes(ro *roster, c cluster, bench *maelstrom.Cluster, contac
 		n := &ro.nodes[i]
 		o.Contact = func(peer sim.NodeID) { contact(n.id, peer) }
 		o.Preemption = w.preemptServer(r, n.id)
+		o.AssertOpened = countHeardSDKs(r, collect.Map(n.versions, func(v *executable) *openedProgram { return v.openedProgram })...)
 		o.Event = newEventReporter(r, n.id)
 		o.LoopbackOnly = func(port uint16) { loopback.add(n.id, port) }
 		o.Line = func(env sim.Env, line string) {

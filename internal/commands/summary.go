@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/suite"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/junit"
 	"github.com/seedbed-sim/seedbed/internal/preempt"
 )
@@ -30,6 +31,7 @@ type packageResult struct {
 	Seconds        float64          `json:"seconds"`
 	Tests          []*testResult    `json:"tests,omitempty"`
 	Unmet          []unmetAssertion `json:"unmet_assertions,omitempty"`
+	Gaps           []harness.Remark `json:"gaps,omitempty"` // why runs without a failure are no pass
 	Nondeterminism string           `json:"nondeterminism,omitempty"`
 }
 
@@ -133,9 +135,6 @@ func (t *testResult) describeStart() string {
 
 func (p *packageResult) writeText(w io.Writer) {
 	runs := countSeeds(p.Runs)
-	if len(p.Tests) == 0 {
-		runs += ", no tests to run"
-	}
 	switch {
 	case p.Outcome == outcomeError:
 		text, more, _ := strings.Cut(p.Error, "\n")
@@ -143,12 +142,19 @@ func (p *packageResult) writeText(w io.Writer) {
 			text += fmt.Sprintf(" (and %d more)", strings.Count(more, "\n")+1)
 		}
 		fmt.Fprintf(w, "FAIL  %s  %s\n", p.Package, text)
+	case len(p.Gaps) > 0 && p.Outcome == outcomeSkip:
+		fmt.Fprintf(w, "?     %s  %s, %s (%.1fs)\n", p.Package, runs, p.Gaps[0].Summary, p.Seconds)
+	case len(p.Gaps) > 0:
+		fmt.Fprintf(w, "FAIL  %s  %s, not a pass: %s (%.1fs)\n", p.Package, runs, p.Gaps[0].Summary, p.Seconds)
 	case p.Outcome == outcomeSkip:
 		fmt.Fprintf(w, "?     %s  has no tests for nodes\n", p.Package)
 	case p.FailedRuns == 0:
 		fmt.Fprintf(w, "ok    %s  %s (%.1fs)\n", p.Package, runs, p.Seconds)
 	default:
 		fmt.Fprintf(w, "FAIL  %s  %d of %s (%.1fs)\n", p.Package, p.FailedRuns, runs, p.Seconds)
+	}
+	for _, gap := range p.Gaps {
+		fmt.Fprintf(w, "      %s\n", gap.Detail)
 	}
 	for _, t := range p.Tests {
 		if len(t.Failures) > 0 && p.Runs > 1 {
@@ -182,6 +188,10 @@ func (p *packageResult) toJUnit() junit.Suite {
 		whole.Skipped = &junit.Problem{Message: "no tests"}
 	case p.Nondeterminism != "":
 		whole.Failures = []junit.Problem{{Message: p.Nondeterminism, Type: "nondeterminism"}}
+	default:
+		for _, gap := range p.Gaps {
+			whole.Failures = append(whole.Failures, junit.Problem{Message: gap.Summary, Text: gap.Detail, Type: "remark"})
+		}
 	}
 	s := junit.Suite{Name: p.Package, Cases: []junit.Case{whole}}
 	for _, t := range p.Tests {

@@ -39,8 +39,8 @@ Most seeds preempt goroutines at locks, channel operations and atomics. Some als
 
 A test also fails if it violates an assertion of package assert or of the Antithesis SDK.
 
-Exit codes: 0 all tests pass; 1 a test fails, or a package does not compile; 2 wrong usage, or no package has tests;
-3 nondeterminism: one seed gave two different runs.`
+Exit codes: 0 all tests pass; 1 a test fails, a package does not compile, or the tests checked nothing; 2 wrong usage, no
+package has tests, or the host is out of memory or another resource; 3 one seed gave two different runs.`
 
 // testCommand is one invocation of seedbed test.
 type testCommand struct {
@@ -129,7 +129,7 @@ func (t *testCommand) applyFlags(f *pflag.FlagSet, testArgs []string) (err error
 			return fmt.Errorf("--junit: %w", err)
 		}
 	}
-	t.filtered = f.Changed("run") || f.Changed("skip")
+	t.filtered = f.Changed("run") || f.Changed("skip") || f.Lookup("short").Value.String() == "true"
 	for _, name := range []string{"run", "skip", "short", "shuffle", "parallel"} {
 		t.suite.Args = append(t.suite.Args, "-test."+name+"="+f.Lookup(name).Value.String())
 	}
@@ -206,9 +206,23 @@ func (t *testCommand) testPackages(patterns []string) (results []*packageResult,
 		results = append(results, result)
 	}
 	if !slices.ContainsFunc(results, func(r *packageResult) bool { return r.Outcome != outcomeSkip }) {
-		return nil, errors.New("no package has tests: name another, or ./... for all")
+		return results, t.failSkipped(results)
 	}
 	return results, nil
+}
+
+// failSkipped is for a command in which no package has tested anything.
+func (t *testCommand) failSkipped(results []*packageResult) error {
+	if !slices.ContainsFunc(results, func(r *packageResult) bool { return r.Runs > 0 }) {
+		return errors.New("no package has tests: name another, or ./... for all")
+	}
+	for _, r := range results {
+		if r.Runs > 0 {
+			r.Outcome = outcomeFail
+		}
+	}
+	fmt.Fprintln(t.text, "FAIL  not a pass: no test has passed in any package")
+	return nil
 }
 
 func (t *testCommand) writeReports(results []*packageResult, stdout io.Writer) error {
@@ -247,22 +261,45 @@ func (t *testCommand) testPackage(p build.Package, result *packageResult) error 
 	if s.Files, err = suite.Files(p.Path, p.Folder, p.Module); err != nil {
 		return err
 	}
+	tally := s.NewTally()
 	if result.Outcome = outcomePass; !t.filtered {
 		for _, a := range built.Assertions {
 			result.Unmet = append(result.Unmet, unmetAssertion{a.Kind, a.Message})
 		}
+		for _, a := range built.OwnAssertions { // tests need not cover other packages, nor every invariant of their own
+			if a.Kind != "Always" {
+				tally.Expect(a.Kind, a.Message)
+			}
+		}
 	}
-	t.runSeeds(p, &s, result)
+	t.runSeeds(p, &s, result, tally)
+	if result.Outcome == outcomePass {
+		t.demandEvidence(result, tally)
+	}
 	return nil
 }
 
+// demandEvidence withdraws a pass that has gaps. A package whose tests are all filtered out or skipped is usual among several, so it
+// counts as skipped unless all are; see failSkipped.
+func (t *testCommand) demandEvidence(result *packageResult, tally *suite.Tally) {
+	result.Gaps = tally.Gaps()
+	switch {
+	case len(result.Gaps) == 0:
+	case !tally.Tested() && (tally.Started() || t.filtered):
+		result.Outcome = outcomeSkip
+	default:
+		result.Outcome = outcomeFail
+	}
+}
+
 // runSeeds prints failures as they occur. It ends by rerunning the first failure, or else the first seed, to check determinism.
-func (t *testCommand) runSeeds(p build.Package, s *suite.Suite, result *packageResult) {
+func (t *testCommand) runSeeds(p build.Package, s *suite.Suite, result *packageResult, tally *suite.Tally) {
 	progress := t.startProgress(p.Path)
 	defer progress.stop()
 	s.Begins = func(test string) { progress.test.Store(test) }
 	var sample *suite.Run
 	for r := range s.Runs(t.seeds.All(), min(runtime.GOMAXPROCS(0), int(min(t.seeds.Len(), 1<<20)))) {
+		tally.Add(r)
 		if sample == nil || sample.Passed() && !r.Passed() {
 			sample = r
 		}

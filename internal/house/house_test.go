@@ -110,7 +110,7 @@ var rules = []rule{
 	{pkg: "guest/wasm", ours: "guest/internal/wasm"},
 	{pkg: "guest/internal/wasm", ours: "guest/internal/jit guest/internal/x86", others: "github.com/tetratelabs/wazero"}, // which only its tests import
 	{pkg: "guest", ours: "internal/shortage internal/preempt internal/interleave internal/codecover internal/unwind clock disksim guest/internal/kernel guest/internal/linux guest/internal/intrinsic guest/internal/jit guest/internal/wasm internal/cache internal/pulse sim internal/volume", others: "github.com/tetratelabs/wazero golang.org/x/sys"}, // and nothing but guests
-	{pkg: "internal/assertions", ours: "guest sim"},
+	{pkg: "internal/assertions", ours: "harness guest sim"},
 	{pkg: "guest/maelstrom", ours: "internal/workload internal/collect checkers guest harness nemesis netsim sim"},
 	{pkg: "internal/placeholders"},
 	{pkg: "internal/shortage"},
@@ -120,8 +120,8 @@ var rules = []rule{
 	{pkg: "internal/services/kafka", ours: "guest guest/service internal/kafka internal/wire internal/collect harness checkers nemesis sim clock",
 		others: "github.com/twmb/franz-go github.com/klauspost/compress github.com/pierrec/lz4/v4"},
 	{pkg: "guest/world", ours: "guest/internal/stall internal/preempt internal/interleave internal/codecover guest/service internal/services/* trace internal/provenance internal/checkout internal/placeholders internal/workload internal/collect histories internal/stacks internal/assertions checkers guest guest/build guest/maelstrom guest/tcp harness internal/cache internal/yamlform nemesis sim clock internal/logline internal/runlog", others: "go.yaml.in/yaml/v3"},
-	{pkg: "guest/build", ours: "internal/shortage internal/codecover internal/provenance guest/wasm internal/cache", others: "golang.org/x/sys"},            // runs the go command, and knows no world
-	{pkg: "guest/suite", ours: "internal/shortage internal/preempt internal/interleave internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
+	{pkg: "guest/build", ours: "internal/shortage internal/codecover internal/provenance guest/wasm internal/cache", others: "golang.org/x/sys"},                             // runs the go command, and knows no world
+	{pkg: "guest/suite", ours: "harness checkers internal/shortage internal/preempt internal/interleave internal/stacks internal/assertions guest disksim netsim sim clock"}, // of tests
 
 	// Studies, which link what draws their curves, apart from the scenarios.
 	{pkg: "harness/measure", others: "github.com/spf13/pflag gonum.org/v1/plot"},
