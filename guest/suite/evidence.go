@@ -27,9 +27,11 @@ type Tally struct {
 }
 
 // NewTally returns a tally of no runs.
-func (s *Suite) NewTally() *Tally {
-	heard := assertions.StateEvidence(s.Name, harness.InEveryRun)
-	scenario := &harness.Scenario{Name: s.Name, Evidence: []harness.Evidence{{
+func (s *Suite) NewTally() *Tally { return newTally(s.Name, assertions.CountSDKs(s.Program)) }
+
+func newTally(name string, sdks int) *Tally {
+	heard := assertions.StateEvidence(name, harness.InEveryRun)
+	scenario := &harness.Scenario{Name: name, Evidence: []harness.Evidence{{
 		Point: mainRuns, Summary: "the tests never ran",
 		Detail: "the program exited with code 0 without reporting any test; TestMain must call m.Run, and leave os.Stdout in place",
 	}, {
@@ -39,7 +41,7 @@ func (s *Suite) NewTally() *Tally {
 		Point: testPasses, Given: testBegins, Summary: "every test was skipped",
 		Detail: "each test was skipped or cannot run on a node; -v shows why, and --env sets variables",
 	}, heard}}
-	return &Tally{runs: harness.NewTally(scenario), sdks: assertions.CountSDKs(s.Program), sdkPoint: heard.Point}
+	return &Tally{runs: harness.NewTally(scenario), sdks: sdks, sdkPoint: heard.Point}
 }
 
 // Expect demands that an assertion holds in some run, if there are harness.MinSeeds runs.

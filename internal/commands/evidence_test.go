@@ -8,9 +8,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestTestsPassOnlyWithEvidence(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct {
 		args   string // separated by commas
 		code   int
