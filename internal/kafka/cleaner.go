@@ -30,6 +30,9 @@ func (l *leader) enforceRetention() {
 	if age == 0 && count == 0 {
 		return
 	}
+	if paused := l.broker.config.RetentionPaused; paused != nil && paused() {
+		return
+	}
 	start, now := l.start, l.broker.env.Now()
 	for _, b := range l.between(l.start, l.lastStable()) {
 		expired := age > 0 && now.Sub(b.AppendedAt) > age || count > 0 && l.highWatermark-b.End() >= count

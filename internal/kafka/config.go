@@ -29,6 +29,9 @@ type Config struct {
 	// Flush syncs each append (flush.messages=1). Without it, a partition survives MinISR-1 losses of a page cache.
 	Flush bool
 
+	// RetentionPaused, unless nil, reports whether expired records are kept for now. Kafka, too, may delete them much later.
+	RetentionPaused func() bool
+
 	// Tick is the period of heartbeats, idle replica fetches and timeout checks, so it sets the cost of an idle
 	// cluster. Controller elections take 3 to 6 ticks. Default 250 ms.
 	Tick           time.Duration

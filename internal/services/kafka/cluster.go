@@ -33,6 +33,9 @@ func (d *deployment) startCluster(r *service.Run) *cluster {
 		deployment: d, run: r, settings: model.Config{Brokers: r.Nodes, Flush: d.Fsync},
 		brokers: map[sim.NodeID]*broker{}, faults: map[sim.NodeID][]*activeFault{}, trails: newTrails(r.Run),
 	}
+	if len(d.Pipelines) > 0 { // otherwise a stuck consumer would be excused by outwaiting its records
+		c.settings.RetentionPaused = func() bool { return r.World.Now() >= r.QuietFrom() }
+	}
 	if d.AutoCreateTopics {
 		c.settings.AutoCreate = &model.Topic{}
 	}
@@ -123,15 +126,23 @@ func (c *cluster) handleRetention(_ *sim.Step, f model.LogStartAdvanced) {
 	}
 }
 
-// wasDeleted reports whether retention has removed a record that mentions an ID, from any topic but the given one. The pipeline may
-// pass through topics that its spec does not name.
-func (c *cluster) wasDeleted(id, except string) bool {
+// wasDeleted reports whether retention has removed a record that carries an ID, from any topic but that of the effects. The pipeline
+// may pass through topics that its spec does not name, and whose format is unknown, so any mention counts there.
+func (p *pipeline) wasDeleted(id string) bool {
+	c := p.cluster
 	for _, at := range c.trimmed {
+		carriesID := func(r model.Record) bool {
+			if !mentions(string(r.Value), id) {
+				return false
+			}
+			own, _, ok := p.From.identify(string(r.Value))
+			return at.Topic != p.From.Topic || !ok || own == id
+		}
 		for _, b := range c.ledger.Batches(at) {
-			if at.Topic == except || b.Offset >= c.ledger.Start(at) {
+			if at.Topic == p.To.Topic || b.Offset >= c.ledger.Start(at) {
 				break
 			}
-			if slices.ContainsFunc(b.Records, func(r model.Record) bool { return mentions(string(r.Value), id) }) {
+			if slices.ContainsFunc(b.Records, carriesID) {
 				return true
 			}
 		}

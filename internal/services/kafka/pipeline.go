@@ -52,6 +52,9 @@ type occurrence struct {
 	step      uint64       // at which it was committed, aborted or printed
 	at        clock.Time
 	undoneAt  uint64 // the step at which it was aborted or found missing, or 0
+	// unexcused is set if the record had no excuse when its offset was committed or, for an effect, when that appeared. A later
+	// deletion cannot explain what went wrong then.
+	unexcused bool
 }
 
 func (o *occurrence) String() string {
@@ -110,6 +113,7 @@ func (p *pipeline) addRecord(o *occurrence) {
 }
 
 func (p *pipeline) addEffect(o *occurrence) {
+	o.unexcused = p.Ordered && len(o.records) > 0 && !slices.ContainsFunc(o.records, p.isExcused)
 	o.effects = append(o.effects, o)
 	p.checkOnce(o.item)
 }
@@ -181,6 +185,7 @@ func (p *pipeline) commitOffset(group string, o model.GroupOffset) {
 	p.committed[o.Partition] = max(p.committed[o.Partition], o.Offset)
 	p.unread = slices.DeleteFunc(p.unread, func(record *occurrence) bool {
 		if p.isCommitted(record) {
+			record.unexcused = !p.isExcused(record)
 			p.checkDurable(record)
 		}
 		return p.isCommitted(record)

@@ -32,10 +32,10 @@ func (p *pipeline) registerProperties() {
 	}
 	if p.To != nil {
 		hasEffect := func(record *occurrence) bool { return len(record.effects) > 0 }
-		run.Await(p.nameProperty("every record takes effect"), p.awaitRecords(hasEffect, p.describeMissingEffect))
+		run.Await(p.nameProperty("every record takes effect"), p.awaitRecords(hasEffect, p.isExcused, p.describeMissingEffect))
 	}
 	if p.Group != "" {
-		run.Await(p.nameProperty("the consumer lag ends"), p.awaitRecords(p.isCommitted, p.describeLag))
+		run.Await(p.nameProperty("the consumer lag ends"), p.awaitRecords(p.isCommitted, p.isExpired, p.describeLag))
 	}
 }
 
@@ -49,18 +49,23 @@ func (p *pipeline) nameProperty(name string) string {
 // isExcused reports whether a record cannot be expected to take effect: retention has deleted it, or its node stays broken.
 func (p *pipeline) isExcused(record *occurrence) bool {
 	c := p.cluster
-	if record.batch != nil && record.position < c.ledger.Start(record.partition) {
+	if p.isExpired(record) {
 		return true
 	}
 	if record.batch == nil && int(record.node) <= c.run.Plan.Nodes && !slices.Contains(c.run.Core(), record.node) {
 		return true
 	}
-	return p.To != nil && c.wasDeleted(record.id, p.To.Topic)
+	return p.To != nil && p.wasDeleted(record.id)
+}
+
+func (p *pipeline) isExpired(record *occurrence) bool {
+	return record.batch != nil && record.position < p.cluster.ledger.Start(record.partition)
 }
 
 func (p *pipeline) checkDurable(record *occurrence) {
-	if p.durable != nil {
-		p.durable.Check(len(record.effects) > 0 || p.isExcused(record), func() string {
+	hasEffect := len(record.effects) > 0
+	if p.durable != nil && (hasEffect || record.unexcused || !p.isExcused(record)) {
+		p.durable.Check(hasEffect, func() string {
 			return fmt.Sprintf("the group %s has committed offset %d, but %s%s",
 				p.Group, p.committed[record.partition], p.describeMissingEffect(record), p.formatTrail(record.item))
 		})
@@ -101,7 +106,8 @@ func (p *pipeline) describeLag(record *occurrence) string {
 // settleTime is for how long after the start of a wait new records still count: a producer may never stop.
 const settleTime = feedTail + time.Second
 
-func (p *pipeline) awaitRecords(isDone func(*occurrence) bool, describe func(*occurrence) string) harness.Progress {
+// awaitRecords waits until each record is done or excused. An excuse is no evidence, so a run with nothing else is undecided.
+func (p *pipeline) awaitRecords(isDone, isExcused func(*occurrence) bool, describe func(*occurrence) string) harness.Progress {
 	var horizon clock.Time
 	var waiting []*occurrence
 	return harness.Progress{
@@ -111,13 +117,19 @@ func (p *pipeline) awaitRecords(isDone func(*occurrence) bool, describe func(*oc
 			for _, record := range p.records {
 				switch {
 				case record.at > horizon:
-				case isDone(record) || p.isExcused(record):
+				case isDone(record) || isExcused(record):
 					progress++
 				default:
 					waiting = append(waiting, record)
 				}
 			}
 			return progress, now >= horizon && len(waiting) == 0
+		},
+		Nothing: func() string {
+			if slices.ContainsFunc(p.records, isDone) || !slices.ContainsFunc(p.records, isExcused) {
+				return ""
+			}
+			return "every record was excused: retention deleted it before it was consumed, or the node that printed it stays broken"
 		},
 		Waiting: func() string {
 			if len(waiting) == 0 {
@@ -152,10 +164,13 @@ func (p *pipeline) checkOrder() {
 	byPosition := func(a, b *occurrence) int { return cmp.Compare(a.position, b.position) }
 	latest := map[sequence]*occurrence{} // effects
 	for _, record := range slices.SortedStableFunc(slices.Values(p.records), byPosition) {
-		if len(record.effects) == 0 || record.key == "" || record != slices.MinFunc(record.records, byPosition) || p.isExcused(record) {
+		if len(record.effects) == 0 || record.key == "" || record != slices.MinFunc(record.records, byPosition) {
 			continue
 		}
 		effect := slices.MinFunc(record.effects, byPosition)
+		if !effect.unexcused && p.isExcused(record) {
+			continue
+		}
 		in := sequence{record.lane, record.key, effect.partition}
 		if earlier := latest[in]; earlier != nil {
 			p.ordered.Check(earlier.position < effect.position, func() string {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -101,7 +102,12 @@ func TestPipelineChecks(t *testing.T) {
 		{topicToStore, "a x y; stored y; stored x; commit 2", swapped},
 		{logToTopic, "sent k x; sent l y; sent k x; b id=y other id=x id=z", ""},
 		{logToTopic, "sent k x; sent k y; b id=y id=x", swapped},
-		{logToTopic, "sent k x1; a via-x1; expire", ""},
+		{logToTopic, "sent k x1; a via-x1; expire; sent k y; b id=y", ""},
+		{topicToTopic, "a x y; b y x; commit 2; expire", swapped},
+		{topicToTopic, "a x; expire; a y; b y x; commit 2", ""},
+		{topicToStore, "a x; stored x; commit 1; expire; restart; recovered", early},
+		{topicToStore, "a x; stored x; expire; a y; stored y; commit 2; restart; stored y; recovered", ""},
+		{atLeastOnce, "a x-y; b x-y; expire; a y", lost},
 		{logToTopic, "sent k x1; a via-x12; expire", lost},
 		{logToTopic, "sent k x; b other", lost},
 	} {
@@ -120,4 +126,25 @@ func TestAViolationTellsTheWayOfItsRecord(t *testing.T) {
   n9 sends EndTxn (abort) to n1
   "x" is aborted at b-0@0
   the group g commits a-0@1`, regexp.MustCompile(`step \d+: `).ReplaceAllString(r.Detail, ""))
+}
+
+func TestExcusedRecordsAreNoEvidence(t *testing.T) {
+	for _, settings := range []pipelineConfig{atLeastOnce, monotonic} {
+		r := runPipeline(t, settings, "a x; expire")
+		assert.Equal(t, checkers.Unknown, r.Verdict)
+		assert.Contains(t, r.Detail, "every record was excused")
+	}
+}
+
+func TestAStuckConsumerCannotOutwaitRetention(t *testing.T) {
+	settings := smallConfig(atLeastOnce)
+	settings.Topics["a"] = topicConfig{Retention: time.Second}
+	r := runCluster(t, settings, func(c *testCluster) {
+		c.advance(time.Duration(c.run.QuietFrom()))
+		p := c.connect(1)
+		p.call(produce("a", "x", "y"))
+		p.call(produce("b", "x"))
+	})
+	assert.Equal(t, checkers.Invalid, r.Verdict)
+	assert.Contains(t, r.Detail, `"y" (a-0@1) has no effect`)
 }
