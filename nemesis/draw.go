@@ -257,6 +257,10 @@ func (s Space) drawOps(d *Drawing) {
 	}
 	if s.Swarm {
 		some := slices.DeleteFunc(slices.Clone(s.OpKinds), func(OpKind) bool { return d.Below(4) == 0 })
+		stores := func(k OpKind) bool { return k.Weight > 0 && slices.Contains(s.Stores, k.Kind) }
+		if len(s.Stores) > 0 && !slices.ContainsFunc(some, stores) {
+			some = s.OpKinds // without data, the other operations check nothing
+		}
 		if n, w := s.weigh(some); n > 0 {
 			s.OpKinds, weights = some, w
 		}

@@ -60,6 +60,8 @@ type Space struct {
 	// OpKinds are what the operations are, by weight.
 	OpKinds []OpKind
 	Keys    []string // of the operations that have one
+	// Writes names the OpKinds that change data, and Stores those of them that add data. Swarm keeps at least one of Stores.
+	Writes, Stores []string
 	// Groups divide a cluster of a fixed size into parts with their own fault tolerance. Most spaces have none.
 	Groups []Group
 	// Preemption has the goroutine schedules of real programs. Draw takes them from the seed; Generator has none.

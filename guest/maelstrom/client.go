@@ -67,7 +67,7 @@ func (c *Cluster) addClients() {
 	}
 	config := workload.Config{
 		Workloads: workload.Selection{c.profile.selectWorkload(c.test.Consistency)}, Servers: r.Servers, Healthy: r.Core,
-		Sticky: true, BatchLogs: true, Show: c.showCall,
+		Sticky: true, BatchLogs: true, Show: c.showCall, Rewrite: true, MayDiverge: true,
 		Connect: func(p *sim.Proc, number int) workload.Transport {
 			one := c.clients[number-1]
 			one.Proc = p
@@ -80,6 +80,9 @@ func (c *Cluster) addClients() {
 	}
 	if c.profile.level == eventual {
 		config.Settle = recovery
+	}
+	if c.profile.hasTransactions() {
+		config.Recovery = recovery
 	}
 	c.workload = workload.Start(r, config)
 }

@@ -73,6 +73,7 @@ func (t Test) Space(s nemesis.Space) nemesis.Space {
 	s.Clients = nemesis.Range[int]{Min: clients, Max: clients}
 	s.Calm = max(s.Calm, time.Second) // nodes are initialised
 	s.OpKinds, s.Keys = nil, nil
+	s.Writes, s.Stores = workload.Selection{p.selectWorkload("")}.WriteKinds()
 	for _, k := range p.selectWorkload("").Offered {
 		s.OpKinds = append(s.OpKinds, k.OpKind)
 		if k.Key {

@@ -117,6 +117,7 @@ func (c Clients) addOperations(s *nemesis.Space) {
 	switch {
 	case c.runWorkload():
 		c.scaleLoad(s)
+		s.Writes, s.Stores = c.selection().WriteKinds()
 		if s.OpKinds = c.selection().OpKinds(); c.Program == "" && !c.hasKeys() {
 			s.Keys = s.Keys[:1]
 		}
@@ -169,6 +170,7 @@ func (w *World) addClients(ro *roster, program *openedProgram, contact func(a, b
 		Workloads: w.Clients.selection(),
 		Servers:   func() []sim.NodeID { return ro.members(servers) }, Healthy: healthy,
 		Grace: limits.Grace, Recovery: limits.Budget, Lease: w.Clients.Lease, Roaming: w.Clients.Sessions == "client",
+		Rewrite: true, Restarts: ro.listRestarts, SingleServer: len(w.servers()) == 1,
 		Connect: func(p *sim.Proc, _ int) workload.Transport {
 			return &httpTransport{Client: tcp.NewClient(p), world: w, run: r, contact: contact, healthy: healthy}
 		},

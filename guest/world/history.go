@@ -19,10 +19,11 @@ import (
 // printedHistory collects the entries of a Jepsen history among the lines that a workload prints. Package histories checks their text.
 // Each operation also enters the run's own history, so that stories and pages can show it.
 type printedHistory struct {
-	text     strings.Builder
-	lastLine string
-	ops      []*sim.Op          // in order of invocation, as histories.History.Ops
-	pending  map[string]*sim.Op // by process
+	text      strings.Builder
+	lastLine  string
+	ops       []*sim.Op          // in order of invocation, as histories.History.Ops
+	pending   map[string]*sim.Op // by process
+	restarted bool               // a server has restarted
 }
 
 // printedOp is an operation of a printed history, or its result, as the program wrote it.
@@ -124,7 +125,7 @@ func (w *World) checkHistory(r *harness.Run) {
 		return
 	}
 	if level := read.StrongestLevel(); level != "" && level != "none" {
-		result.Detail += workload.SuggestLevel(level)
+		result.Detail += h.adviseOnLevel(level)
 	}
 	result.Ops, result.Shown = h.findOps(read, result.Ops), h.findOps(read, result.Shown)
 	r.Checks.Add(historyIsValid, result)
@@ -183,6 +184,14 @@ func classifyOperation(op *sim.Op) (reads, writes bool) {
 		return reads, writes
 	}
 	return true, true
+}
+
+// adviseOnLevel suggests a weaker level, unless a restart may have lost data: a printed history does not say which node was asked.
+func (h *printedHistory) adviseOnLevel(level string) string {
+	if h.restarted {
+		return "\na server has restarted in this run, so an acknowledged write may have been lost; shrink the plan to see whether the restart matters"
+	}
+	return workload.SuggestLevel(level)
 }
 
 // findOps returns the run's operations for some of those that were read.

@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -26,6 +27,9 @@ type life struct {
 	runs    bool
 	ends    int
 	last    guest.Ended
+
+	startSteps []uint64
+	probation  probation
 }
 
 // recordLine takes a line that the program has printed.
@@ -51,6 +55,10 @@ func watchPrograms(ro *roster, rules *outputRules) harness.Progress {
 		switch f := s.Payload.(type) {
 		case guest.Started:
 			l.since, l.runs = s.At, true
+			l.startSteps = append(l.startSteps, r.World.Steps())
+			if len(l.startSteps) > 1 && ro.world.Workload.History != "" {
+				stateOf(r).printed.restarted = true
+			}
 			limits.Hold()
 			noPanic.Hold()
 		case guest.Ended:
@@ -58,6 +66,7 @@ func watchPrograms(ro *roster, rules *outputRules) harness.Progress {
 			l.last.Why = cmp.Or(f.Why, l.said, "it printed nothing")
 			l.said = ""
 			l.ends++
+			l.recordExit(r, f, rules.diskFailed(s.Node))
 			r.Contents.Add("programs ended", 1)
 			if f.Exhausted != "" {
 				r.Diagnose(harness.Diagnosis{Symptom: f.Exhausted})
@@ -101,7 +110,6 @@ func (ro *roster) runsSteadily(id sim.NodeID) bool {
 }
 
 func awaitPrograms(ro *roster) harness.Progress {
-	r := ro.run
 	return harness.Progress{
 		Await: func() (progress uint64, done bool) {
 			core := ro.core(nil)
@@ -115,10 +123,8 @@ func awaitPrograms(ro *roster) harness.Progress {
 		Waiting: func() (why string) {
 			waiting := slices.DeleteFunc(ro.core(nil), ro.runsSteadily)
 			for _, id := range waiting {
-				if l := ro.node(id); ro.findAwaitedGroup(l.group) == nil {
-					r.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf("exit code %d: %s", l.last.Code, symptomOf(l.last.Why))})
-					return fmt.Sprintf("%s's program%s exited %d times, most recently with code %d: %s\ncommand line: %s",
-						r.Name(id), l.describeVersion(), l.ends, l.last.Code, l.last.Why, l.command)
+				if ro.findAwaitedGroup(ro.node(id).group) == nil {
+					return ro.describeExits(id)
 				}
 			}
 			if len(waiting) > 0 {
@@ -127,6 +133,25 @@ func awaitPrograms(ro *roster) harness.Progress {
 			return ""
 		},
 	}
+}
+
+// describeExits diagnoses a program that does not stay up.
+func (ro *roster) describeExits(id sim.NodeID) string {
+	n := ro.node(id)
+	ro.run.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf("exit code %d: %s", n.last.Code, symptomOf(n.last.Why))})
+	return fmt.Sprintf("%s's program%s exited %d times, most recently with code %d: %s\ncommand line: %s",
+		ro.run.Name(id), n.describeVersion(), n.ends, n.last.Code, n.last.Why, n.command)
+}
+
+// listRestarts implements workload.Config.Restarts.
+func (ro *roster) listRestarts() (restarts []workload.Restart) {
+	for i := range ro.world.servers() {
+		n := &ro.nodes[i]
+		for _, step := range n.startSteps[min(1, len(n.startSteps)):] {
+			restarts = append(restarts, workload.Restart{Node: n.id, Step: step})
+		}
+	}
+	return restarts
 }
 
 func (n *nodeState) describeVersion() string {

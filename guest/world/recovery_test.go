@@ -38,3 +38,22 @@ workload: {program: ., args: reach=n1:80 exit=0}`)
 	}
 	assert.Greater(t, longest, 30*time.Second, "the backoff is far longer than the recovery")
 }
+
+func TestCrashLoopsOfAnyPeriodAreFound(t *testing.T) {
+	const looping = `eventually "all programs run"`
+	for args, want := range map[string]string{
+		"sleep=4s exit=1":         looping,
+		"sleep=17s exit=1":        looping,
+		"sleep=2m exit=1":         looping,
+		"sleep=40s exit=0":        "", // a periodic job
+		"thrice sleep=15s exit=1": "", // it recovers in time
+		"once sleep=2m exit=1":    "", // one late failure is no loop
+	} {
+		w := mustReadText(t, "program: .\nnodes: 1\nargs: "+args)
+		w.Folder = "testdata/habits"
+		s, err := w.Scenario(t.Context(), os.Stderr)
+		require.NoError(t, err)
+		r := s.Run(s.Calm(1), harness.Options{})
+		assert.Equal(t, want, r.Property, "%s: %s", args, r.Detail)
+	}
+}

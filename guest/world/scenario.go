@@ -292,7 +292,7 @@ func (w *World) buildRun(r *harness.Run, c cluster) {
 	await := func(name string, wait harness.Progress) {
 		r.Liveness(name, w.withDeadline(r.Plan, loopback.annotate(waits.track(wait))))
 	}
-	await("all programs run", running)
+	r.Liveness("all programs run", w.withDeadline(r.Plan, loopback.annotate(w.awaitStability(ro, waits.track(running)))))
 	w.startServices(r, func(name string, wait harness.Progress) {
 		r.Liveness(name, w.withDeadline(r.Plan, withCause(running, waits.postpone(wait))))
 	})

@@ -124,6 +124,35 @@ func calmPlan(p nemesis.Plan, ops int) nemesis.Plan {
 	return calm
 }
 
+// maxRedraws bounds the search of withWrites: the kinds of writes may be too many or too rare for a short plan.
+const maxRedraws = 200
+
+// withWrites returns a plan whose first operations store data, and have each kind of write as far as half of them allow. A sweep
+// makes up for the kinds that one seed leaves out, but a search has only one plan.
+func withWrites(space nemesis.Space, p nemesis.Plan, ops int) nemesis.Plan {
+	countKinds := func(all []nemesis.Op) (kinds int) {
+		stores := false
+		for _, kind := range space.Writes {
+			if slices.ContainsFunc(all[:min(ops, len(all))], func(op nemesis.Op) bool { return op.Kind == kind }) {
+				kinds++
+				stores = stores || slices.Contains(space.Stores, kind)
+			}
+		}
+		if !stores {
+			return 0
+		}
+		return kinds
+	}
+	wanted := min(len(space.Writes), (ops+1)/2)
+	space.Swarm = false
+	for i := uint64(0); i < maxRedraws && countKinds(p.Ops) < wanted; i++ {
+		if other := space.Draw(p.Seed*maxRedraws + i).Ops; countKinds(other) > countKinds(p.Ops) {
+			p.Ops = other
+		}
+	}
+	return p
+}
+
 // withFaults returns p with more faults.
 func withFaults(p nemesis.Plan, faults ...nemesis.Event) nemesis.Plan {
 	p.Faults, p.Baseline = slices.Concat(p.Faults, faults), nemesis.Baseline{}

@@ -33,6 +33,8 @@ type Client struct {
 	misrouted  map[route]bool        // by the latest attempt
 	pinned     bool                  // it waits for the current node to stop misrouting
 	probing    bool
+	rewriting  bool // see rewriteUsedKeys
+	planDone   bool
 	served     bool
 }
 
@@ -97,6 +99,9 @@ func (c *Client) Call(r Request) (Result, sim.Outcome) {
 	op := c.proc.Op(shown)
 	id, _ := op.Number() // a client syncs nothing, so its operations begin at once
 	cs.records[id], c.latest = rec, r.Kind
+	if c.rewriting && o.Key {
+		c.latest += " on the previously used key " + r.Key
+	}
 	for {
 		rec.session, rec.node = c.session, c.node
 		reply := c.transport.Attempt(c.node, o, &r)

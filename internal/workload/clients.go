@@ -29,11 +29,24 @@ type Config struct {
 	Sticky bool
 	// Settle is the time between the last write and the first final read.
 	Settle time.Duration
+	// Rewrite ends the run with a write to each key that the plan has used.
+	Rewrite bool
+	// MayDiverge is set if replicas need never exchange their transactions. A write is then lost only if no node has it.
+	MayDiverge bool
+	// Restarts, unless nil, lists the restarts of servers so far. SingleServer is set if the system has no other node.
+	Restarts     func() []Restart
+	SingleServer bool
 	// BatchLogs is set if the transport can poll or commit several logs with one request: see Request.Positions.
 	BatchLogs bool
 	// Show, unless nil, gives a request's input in the run's history, in the terms of its protocol. Reply.Shown is then the output,
 	// and checkers get copies of the operations in their own form.
 	Show func(r *Request, final bool) any
+}
+
+// Restart is a start of a node's program, other than the first.
+type Restart struct {
+	Node sim.NodeID
+	Step uint64
 }
 
 // Clients are the clients of one run.
@@ -47,13 +60,18 @@ type Clients struct {
 	rounds   map[*Selected]int      // of final reads, so far
 	progress uint64                 // steps of the final phase that are complete
 	done     bool
+
+	verdicts   map[*Selected]verdict // that are settled: later operations are not checked
+	mayProbe   bool                  // see readBeforeOverwriting
+	probeDelay time.Duration         // for which those reads have held up the probes
+
 }
 
 // Start adds the plan's clients to a run.
 func Start(r *harness.Run, config Config) *Clients {
 	cs := &Clients{
 		Config: config, run: r, list: make([]*Client, r.Plan.Clients), done: r.Plan.Clients == 0,
-		records: map[int]*record{}, keys: map[*Selected][]string{}, rounds: map[*Selected]int{},
+		records: map[int]*record{}, keys: map[*Selected][]string{}, rounds: map[*Selected]int{}, verdicts: map[*Selected]verdict{},
 	}
 	r.AddClients(func(number int, ops []nemesis.Op) sim.Node {
 		return &clientNode{clients: cs, Node: sim.Spawn(func(p *sim.Proc) {

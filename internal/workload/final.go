@@ -9,10 +9,13 @@ import (
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
-// runFinalPhase shows that the system serves every kind of operation again. The last client to finish then reads all data.
+// runFinalPhase shows that the system serves every kind of operation again. The last client to finish then reads all data,
+// and writes to it once more.
 func (c *Client) runFinalPhase() {
 	cs := c.clients
 	c.deadline = noDeadline
+	c.planDone = true
+	c.readBeforeOverwriting()
 	for _, c.workload = range cs.Workloads {
 		if keys := cs.run.Scenario.Space.Keys; len(keys) == 1 {
 			c.readKeys(keys) // before the probes overwrite the only key
@@ -33,9 +36,97 @@ func (c *Client) runFinalPhase() {
 		for _, c.workload = range cs.Workloads {
 			c.readUntilConverged()
 		}
+		if cs.Rewrite && cs.settleVerdicts() {
+			for _, c.workload = range cs.Workloads {
+				c.rewriteUsedKeys()
+			}
+		}
 		cs.done = true
 	}
 	c.served = true
+}
+
+// readBeforeOverwriting makes final reads before the probes too, if these overwrite the only key and the level allows stale reads.
+// A lost write would otherwise pass for a late one. The first client reads, while the others wait.
+func (c *Client) readBeforeOverwriting() {
+	cs := c.clients
+	atRisk := slices.DeleteFunc(slices.Clone(cs.Workloads), func(w *Selected) bool { return !w.Overwrites || w.Level().Fresh })
+	if len(cs.run.Scenario.Space.Keys) != 1 || len(atRisk) == 0 {
+		return
+	}
+	if c.Number > 1 {
+		for !cs.mayProbe {
+			c.Sleep(retryPause)
+		}
+		return
+	}
+	for slices.ContainsFunc(cs.list, func(other *Client) bool { return other == nil || !other.planDone }) {
+		c.Sleep(retryPause)
+	}
+	start := c.proc.Elapsed()
+	for _, c.workload = range atRisk {
+		c.readUntilConverged()
+		if v := cs.checkHistory(c.workload); v.Verdict == checkers.Invalid {
+			cs.verdicts[c.workload] = v
+		}
+	}
+	cs.probeDelay = c.proc.Elapsed() - start
+	cs.mayProbe = true
+}
+
+// settleVerdicts checks the histories as of the final reads, which checkers take to follow all writes. It reports whether none is
+// invalid.
+func (cs *Clients) settleVerdicts() bool {
+	for _, w := range cs.Workloads {
+		v := cs.checkHistory(w)
+		if w.Workload != Lock { // it has no final reads: only a further acquire shows the state of a lock
+			cs.verdicts[w] = v
+		}
+		if v.Verdict == checkers.Invalid {
+			return false
+		}
+	}
+	return true
+}
+
+// rewriteUsedKeys shows that the keys of the plan can still be written: a crash may leave a lock or an open transaction on one.
+// It follows the final reads, so that it hides no lost write.
+func (c *Client) rewriteUsedKeys() {
+	cs, w := c.clients, c.workload
+	planned := w.ownOperations(cs.run.Plan.Ops)
+	used := slices.DeleteFunc(slices.Clone(cs.keys[w]), func(key string) bool {
+		return !slices.ContainsFunc(planned, func(op nemesis.Op) bool { return op.Key == key })
+	})
+	c.rewriting = true
+	for _, o := range w.drawnOperations() {
+		switch {
+		case o.Rewrite != nil && len(planned) > 0:
+			c.rewriteKey(o, "")
+		case o.Stores && o.Key && len(cs.run.Scenario.Space.Keys) > 1: // the probes have written an only key
+			for _, key := range used {
+				c.rewriteKey(o, key)
+			}
+		}
+	}
+	c.rewriting = false
+}
+
+func (c *Client) rewriteKey(o *Operation, key string) {
+	for {
+		op := nemesis.Op{Client: c.Number, Kind: o.Kind, Key: key}
+		if o.Value {
+			op.Value = c.NewValue()
+		}
+		if o.Rewrite != nil {
+			op.Arg = o.Rewrite(op)
+		}
+		if c.perform(o, op) {
+			break
+		}
+		c.MoveOn()
+	}
+	c.clients.progress++
+	c.answeredAt = c.proc.Elapsed()
 }
 
 // newProbe returns an operation for the final phase. It uses a key of the client's own, so that it hides no lost write.
@@ -80,7 +171,7 @@ const freshConverge = 8 * time.Second
 // Only the last round counts as final.
 func (c *Client) readUntilConverged() {
 	cs, w := c.clients, c.workload
-	deadline := time.Duration(cs.run.QuietFrom()) + cs.Grace + cs.Recovery
+	deadline := time.Duration(cs.run.QuietFrom()) + cs.Grace + cs.Recovery + cs.probeDelay
 	if w.Level().Fresh {
 		deadline = c.proc.Elapsed() + min(freshConverge, cs.Recovery)
 	}

@@ -16,8 +16,9 @@ type History struct {
 	Ops   []*sim.Op
 	Lease time.Duration // as in Config
 
-	records map[int]*record // by Op.ID
-	round   int             // the latest round of final reads; 0 before the first
+	records    map[int]*record // by Op.ID
+	round      int             // the latest round of final reads; 0 before the first
+	mayDiverge bool            // as in Config
 }
 
 // record is the context of an operation.
@@ -40,7 +41,7 @@ func (h *History) Final(op *sim.Op) bool { return h.round > 0 && h.records[op.ID
 
 // collectHistory returns the operations of a workload so far.
 func (cs *Clients) collectHistory(w *Selected) *History {
-	h := &History{Lease: cs.Lease, records: cs.records, round: cs.rounds[w]}
+	h := &History{Lease: cs.Lease, records: cs.records, round: cs.rounds[w], mayDiverge: cs.MayDiverge}
 	for _, op := range cs.run.World.History() {
 		if r := cs.records[op.ID]; r != nil && r.workload == w {
 			if cs.Show != nil {
@@ -53,6 +54,21 @@ func (cs *Clients) collectHistory(w *Selected) *History {
 	return h
 }
 
+// verdict is the result of a workload's check, with the history that was checked.
+type verdict struct {
+	checkers.Result
+	history *History
+}
+
+// checkHistory checks a workload's operations so far, unless its verdict is settled.
+func (cs *Clients) checkHistory(w *Selected) verdict {
+	if v, settled := cs.verdicts[w]; settled {
+		return v
+	}
+	h := cs.collectHistory(w)
+	return verdict{w.Level().Check(h), h}
+}
+
 // Judge checks the history of each workload of a run at its level.
 func Judge(r *harness.Run) {
 	if r.Plan.Clients == 0 {
@@ -61,10 +77,10 @@ func Judge(r *harness.Run) {
 	}
 	cs := r.World.Node(r.Plan.ClientNode(1)).(*clientNode).clients
 	for _, w := range cs.Workloads {
-		h, property := cs.collectHistory(w), w.Level().Property
-		result := w.Level().Check(h)
+		v := cs.checkHistory(w)
+		result, property := v.Result, w.Level().Property
 		if result.Verdict == checkers.Invalid {
-			result.Detail += describeWeakerLevel(w, h)
+			result.Detail += cs.describeWeakerLevel(w, v.history)
 		}
 		result.Detail = r.Scenario.Rename(r.Plan, result.Detail) // checkers know nodes by number
 		result.Ops, result.Shown = cs.restoreOriginals(result.Ops), cs.restoreOriginals(result.Shown)
@@ -73,11 +89,11 @@ func Judge(r *harness.Run) {
 }
 
 // describeWeakerLevel names the strongest level that a failed history satisfies. The system may never have claimed more.
-func describeWeakerLevel(w *Selected, h *History) string {
+func (cs *Clients) describeWeakerLevel(w *Selected, h *History) string {
 	weaker := w.Levels[w.level+1:]
 	for _, l := range weaker {
 		if l.Check(h).Verdict == checkers.Valid {
-			return SuggestLevel(l.Name)
+			return cs.adviseOnLevel(h, l.Name)
 		}
 	}
 	if len(weaker) == 0 {
@@ -88,6 +104,22 @@ func describeWeakerLevel(w *Selected, h *History) string {
 		return strings.TrimSuffix(fmt.Sprintf("\nthe run fails the weakest level, %s, too: %s", last.Name, r.Anomaly), ": ")
 	}
 	return ""
+}
+
+// adviseOnLevel suggests a level that a failed history satisfies, unless declaring it could hide the loss of data.
+func (cs *Clients) adviseOnLevel(h *History, level string) string {
+	if cs.Restarts == nil || len(cs.Restarts()) == 0 {
+		return SuggestLevel(level)
+	}
+	lost := cs.findLossInRestart(h)
+	if lost == nil {
+		return SuggestLevel(level)
+	}
+	conclusion := "it may have been lost in the crash, which a check at the level " + level + " would miss here"
+	if cs.SingleServer {
+		conclusion = "the only server has lost it in the crash"
+	}
+	return fmt.Sprintf("\n%s was acknowledged, was missing after a restart, and was never read again: %s", h.describe(lost), conclusion)
 }
 
 // SuggestLevel is the line that follows the detail of a violation, if the run satisfies a weaker level.

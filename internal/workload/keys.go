@@ -8,7 +8,7 @@ import (
 
 // Keys is a key-value store.
 var Keys = &Workload{
-	Name: "keys", Linear: checkers.KVModel, Levels: objectLevels("linearizable", checkKeys),
+	Name: "keys", Linear: checkers.KVModel, Levels: objectLevels("linearizable", checkKeys), Overwrites: true,
 	Operations: []*Operation{
 		newRead("get"),
 		newWrite("put"),
@@ -26,7 +26,7 @@ var Keys = &Workload{
 
 // Register is Keys in the words of Jepsen and Maelstrom, without append and delete.
 var Register = &Workload{
-	Name: "register", Linear: checkers.KVModel, Levels: Keys.Levels,
+	Name: "register", Linear: checkers.KVModel, Levels: Keys.Levels, Overwrites: true,
 	Operations: []*Operation{newRead("read"), newWrite("write"), compareAndSet},
 }
 

@@ -33,6 +33,7 @@ var Lock = &Workload{
 			Input:   func(r *Request) any { return release{r.Key, r.Value} },
 		}, {
 			OpKind:   nemesis.OpKind{Kind: "renew", Weight: 1, Key: true, Value: true, Arg: drawRenewal},
+			Stores:   true, // since it acquires first
 			Optional: true, Needs: "acquire", Returns: Found, Prepare: prepareRenewal, Perform: holdLock,
 			Input:  func(r *Request) any { return renew{r.Key, r.Value} },
 			Output: func(_ *Request, result *Result) (any, error) { return renewed(result.OK), nil },
@@ -101,7 +102,8 @@ func holdLock(c *Client, r Request) bool {
 	if outcome == sim.Info || result.OK {
 		c.CallUntilOK(Request{Kind: "release", Key: r.Key, Value: r.Value})
 	}
-	return held
+	// After the faults, a lock that was in use may still belong to an acquire that timed out. findLeakedLock decides that.
+	return held || c.rewriting && outcome == sim.OK
 }
 
 // checkLocks checks mutual exclusion, that fencing tokens grow, and that releases free locks.

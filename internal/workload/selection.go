@@ -160,6 +160,21 @@ func (s Selection) OpKinds() (kinds []nemesis.OpKind) {
 	return kinds
 }
 
+// WriteKinds returns the Writes and Stores of a nemesis.Space.
+func (s Selection) WriteKinds() (writes, stores []string) {
+	for _, w := range s {
+		for _, o := range w.drawnOperations() {
+			if o.Stores || !o.ReadOnly {
+				writes = append(writes, w.prefix+o.Kind)
+			}
+			if o.Stores {
+				stores = append(stores, w.prefix+o.Kind)
+			}
+		}
+	}
+	return writes, stores
+}
+
 // drawnOperations returns the operations that plans have, in order of their names.
 func (w *Selected) drawnOperations() []*Operation {
 	drawn := slices.DeleteFunc(slices.Clone(w.Offered), func(o *Operation) bool { return o.Weight == 0 })

@@ -75,6 +75,13 @@ func newTransactions(name, write string, form stepForm, check txnChecker) *Workl
 		Probe: func(op nemesis.Op) string {
 			return fmt.Sprintf("%s %s %d", write, txnKeys[0], mostSteps*ParseNumber(op.Value))
 		},
+		Rewrite: func(op nemesis.Op) string {
+			var steps []string
+			for i, key := range txnKeys[1:] {
+				steps = append(steps, fmt.Sprintf("%s %s %d", write, key, mostSteps*ParseNumber(op.Value)+i))
+			}
+			return strings.Join(steps, ", ")
+		},
 		Input: func(r *Request) any {
 			return checkers.Txn(collect.Map(r.Steps, func(s Step) checkers.Mop { return form(s, "") }))
 		},
@@ -134,7 +141,7 @@ func isolationLevels(subject string, check txnChecker) (levels []Level) {
 			Name: strings.ReplaceAll(l.String(), " ", "-"), Property: fmt.Sprintf("%s are %s", subject, l), Fresh: l == checkers.StrictSerializable,
 			Check: func(h *History) checkers.Result {
 				report := check(checkers.TxnOptions{Level: l}, h.Ops)
-				return report.Result()
+				return checkers.Join(report.Result(), checkDurability(h))
 			},
 		})
 	}
@@ -157,8 +164,9 @@ var Bank = &Workload{
 				r.Key, r.To = words[0], words[1]
 				r.Amount, _ = strconv.ParseInt(words[2], 10, 64) // a plan that was edited by hand may transfer nothing
 			},
-			Probe: func(nemesis.Op) string { return "a b 1" },
-			Input: func(r *Request) any { return checkers.Transfer{From: r.Key, To: r.To, Amount: r.Amount} },
+			Probe:   func(nemesis.Op) string { return "a b 1" },
+			Rewrite: func(nemesis.Op) string { return "c d 1" },
+			Input:   func(r *Request) any { return checkers.Transfer{From: r.Key, To: r.To, Amount: r.Amount} },
 		}, {
 			OpKind: nemesis.OpKind{Kind: "read", Weight: 2}, ReadOnly: true, Returns: Balances,
 			Input:  func(*Request) any { return checkers.BankRead{} },

@@ -26,6 +26,8 @@ type Workload struct {
 	Linear func() checkers.Model
 	// ReadAll makes the final reads of these keys through the client's current node. Nil: each read-only operation, for each key.
 	ReadAll func(c *Client, keys []string)
+	// Overwrites is set if a write to a key erases the trace of earlier ones.
+	Overwrites bool
 }
 
 // Level is a guarantee that a system may give for a workload.
@@ -60,6 +62,8 @@ type Operation struct {
 	Perform func(c *Client, r Request) bool
 	// Probe returns the Arg of the operation that shows, after the faults, that this kind is served. Nil: it has none.
 	Probe func(op nemesis.Op) string
+	// Rewrite, for an operation without a key, returns the Arg of one that writes the data that Probe leaves alone. It may be nil.
+	Rewrite func(op nemesis.Op) string
 }
 
 // Shape is the part of a Result that an operation returns.

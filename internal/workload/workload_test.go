@@ -19,15 +19,17 @@ import (
 
 // store implements every workload correctly, unless it has a bug.
 type store struct {
-	run     *harness.Run
-	bug     string
-	lease   time.Duration
-	values  map[string]string
-	numbers map[string]int64
-	queues  map[string][]string
-	expires map[string]clock.Time
-	past    []pastValues
-	calls   int
+	run      *harness.Run
+	bug      string
+	lease    time.Duration
+	values   map[string]string
+	numbers  map[string]int64
+	queues   map[string][]string
+	expires  map[string]clock.Time
+	past     []pastValues
+	calls    int
+	restarts []Restart
+	reliable bool // its transport fails no request
 }
 
 // pastValues are the values that the store had until a time.
@@ -50,6 +52,7 @@ func (s *store) read(key string) string {
 
 func (s *store) apply(r *Request) (result Result) {
 	s.calls++
+	s.injectDataLoss()
 	s.past = append(s.past, pastValues{s.run.World.Now(), maps.Clone(s.values)})
 	key := r.Model + r.Key
 	if !Find(r.Model).Operation(r.Kind).ReadOnly && r.Model != "lock" && s.hits("drops") {
@@ -168,7 +171,7 @@ func (t flakyTransport) Attempt(_ sim.NodeID, _ *Operation, r *Request) Reply {
 	run, request := t.store.run, *r
 	t.Sleep(time.Millisecond)
 	defer t.Sleep(time.Duration(1+t.Rand().IntN(100)) * time.Millisecond)
-	if run.World.Now() < run.QuietFrom() {
+	if run.World.Now() < run.QuietFrom() && !t.store.reliable {
 		switch t.Rand().IntN(24) {
 		case 0, 1:
 			return Reply{Outcome: sim.Fail}
@@ -185,7 +188,7 @@ func (t flakyTransport) Attempt(_ sim.NodeID, _ *Operation, r *Request) Reply {
 			return Reply{Outcome: sim.Fail, Aborted: true}
 		}
 	}
-	if t.store.bug == "refuses "+r.Kind {
+	if t.store.bug == "refuses "+r.Kind || t.store.isWedged(r) {
 		return Reply{Outcome: sim.Fail, Text: "no"}
 	}
 	return Reply{Outcome: sim.OK, Result: t.store.apply(r)}
@@ -193,9 +196,10 @@ func (t flakyTransport) Attempt(_ sim.NodeID, _ *Operation, r *Request) Reply {
 
 // system is a store, and what its spec says.
 type system struct {
-	models, level, bug string
-	operations         string
-	lease, claimed     time.Duration
+	models, level, bug  string
+	operations          string
+	lease, claimed      time.Duration
+	singleKey, reliable bool
 }
 
 func (sys system) scenario(t testing.TB) *harness.Scenario {
@@ -203,17 +207,22 @@ func (sys system) scenario(t testing.TB) *harness.Scenario {
 	require.NoError(t, err)
 	space := nemesis.DefaultSpace("store")
 	space.Faults, space.OpKinds, space.Duration = nil, selection.OpKinds(), nemesis.Range[time.Duration]{Min: 10 * time.Second, Max: 10 * time.Second}
+	space.Writes, space.Stores = selection.WriteKinds()
+	if sys.singleKey && space.OpKinds[0].Key {
+		space.Keys = space.Keys[:1]
+	}
 	return &harness.Scenario{
 		Name: "store", Space: space, Tail: time.Second, Linear: selection.Linear(),
 		Judge: Judge,
 		Build: func(r *harness.Run) {
 			s := &store{
-				run: r, bug: sys.bug, lease: sys.lease,
+				run: r, bug: sys.bug, lease: sys.lease, reliable: sys.reliable,
 				values: map[string]string{}, numbers: map[string]int64{}, queues: map[string][]string{}, expires: map[string]clock.Time{},
 			}
 			r.AddServers(func(sim.NodeID) sim.Node { return sim.Spawn(func(*sim.Proc) {}) })
 			clients := Start(r, Config{
 				Workloads: selection, Servers: r.Servers, Healthy: r.Core, Recovery: 10 * time.Second, Lease: sys.claimed,
+				Rewrite: true, Restarts: func() []Restart { return s.restarts }, SingleServer: true,
 				Connect:   func(p *sim.Proc, _ int) Transport { return flakyTransport{p, s} },
 				Malformed: func(_ *Request, err error) { r.Abort(err) },
 			})
@@ -233,7 +242,10 @@ func TestCorrectSystemsAreValid(t *testing.T) {
 	systems := []system{
 		{models: "keys list-append set bank queue lock"},
 		{models: "keys", level: "eventual", bug: "lags"},
+		{models: "keys", level: "eventual", bug: "lags", singleKey: true},
 		{models: "set", level: "eventual", bug: "lags"},
+		{models: "lists", level: "read-committed", bug: "lags"},
+		{models: "rw-register", level: "serializable", bug: "lags"},
 		{models: "list-append", level: "serializable", bug: "lags"},
 		{models: "queue", level: "exactly-once", bug: "reorders"},
 		{models: "queue", level: "at-least-once", bug: "redelivers"},

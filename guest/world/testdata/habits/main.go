@@ -38,6 +38,10 @@ func main() {
 			time.Sleep(pause)
 		case "upload": // an object to this bucket, every second
 			go upload(value)
+		case "thrice": // on each disk
+			if os.Mkdir("1", 0o755) != nil && os.Mkdir("2", 0o755) != nil && os.Mkdir("3", 0o755) != nil {
+				time.Sleep(time.Hour)
+			}
 		case "once": // on each disk
 			if os.Mkdir("done", 0o755) != nil {
 				time.Sleep(time.Hour)
