@@ -50,6 +50,8 @@ func (w *Selected) stateEvidence(field string) []harness.Evidence {
 	reads := slices.ContainsFunc(w.Offered, (*Operation).reads)
 	swaps := slices.Contains(w.Offered, compareAndSet)
 	switch {
+	case reads && w.Workload == Log:
+		return append([]harness.Evidence{write, read}, w.stateRetentionEvidence(field, properties)...)
 	case reads && swaps:
 		return []harness.Evidence{write, read, swap}
 	case swaps: // a cas is then the only witness of the writes
@@ -60,6 +62,56 @@ func (w *Selected) stateEvidence(field string) []harness.Evidence {
 		read.Detail = field + ": no operation reads, so only availability is checked; add a get or a read"
 	}
 	return []harness.Evidence{write, read}
+}
+
+// A record that is reported as compacted is excused, so it is no evidence.
+const (
+	logKeepsSeveral = "compaction leaves several records of a log"
+	logsKeepMost    = "compaction leaves most records"
+)
+
+func (w *Selected) stateRetentionEvidence(field string, properties []string) []harness.Evidence {
+	const advice = "; check how the client program sets Result.Oldest, or let the system keep more records"
+	return []harness.Evidence{{
+		Point: logKeepsSeveral, Given: w.readPoint(), Expect: harness.InMostRuns, Properties: properties, Summary: "the logs were compacted away",
+		Detail: field + ": all but the last record of each log were reported as compacted, so no loss or gap could show" + advice,
+	}, {
+		Point: logsKeepMost, Given: logKeepsSeveral, Expect: harness.Optionally, Summary: "most records were compacted",
+		Detail: field + ": in every run, most records were reported as compacted, and their loss would not show" + advice,
+	}}
+}
+
+// countRetentionEvidence compares the acknowledged records of a history of Log with the offsets that were reported as compacted.
+func (cs *Clients) countRetentionEvidence(h *History) {
+	oldest := map[string]int64{}
+	for _, op := range h.Ops {
+		if d, ok := op.Output.(delivered); ok {
+			log := op.Input.(logCall).At[0].Log
+			oldest[log] = max(oldest[log], d.Oldest)
+		}
+	}
+	var acknowledged, compacted, longest int
+	kept := map[string]int{}
+	for _, op := range h.Ops {
+		offset, ok := op.Output.(appendedAt)
+		if !ok {
+			continue
+		}
+		acknowledged++
+		log := op.Input.(logCall).At[0].Log
+		if int64(offset) < oldest[log] {
+			compacted++
+			continue
+		}
+		kept[log]++
+		longest = max(longest, kept[log])
+	}
+	if longest > 1 { // the probes append at least two records to one log
+		cs.run.Situation(logKeepsSeveral)()
+	}
+	if 2*compacted < acknowledged {
+		cs.run.Situation(logsKeepMost)()
+	}
 }
 
 // reads reports whether the operation's result depends on the data that others have stored.

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // injectDataLoss restarts the store once, if that is its bug.
@@ -73,6 +74,22 @@ func TestUsedKeysMustStayWritable(t *testing.T) {
 		r := system{models: w.Name, bug: "wedged"}.findViolation(t)
 		assert.Equal(t, `eventually "clients are served"`, r.Property, w.Name)
 	}
+}
+
+func TestReplicasThatMayDivergeNeedOneCopyOfAWrite(t *testing.T) {
+	newTxn := func(id int, step checkers.Mop) *sim.Op {
+		return &sim.Op{ID: id, Call: uint64(2 * id), Return: uint64(2*id + 1), Outcome: sim.OK, Input: checkers.Txn{step}}
+	}
+	h := &History{round: 1, records: map[int]*record{0: {node: 1}, 1: {node: 2, round: 1}, 2: {node: 1, round: 1}}, Ops: []*sim.Op{
+		newTxn(0, checkers.ListAppend{Key: "1", Element: 7}),
+		newTxn(1, checkers.ListRead{Key: "1"}),
+		newTxn(2, checkers.ListRead{Key: "1", List: []int{7}}),
+	}}
+	assert.Equal(t, checkers.Invalid, checkDurability(h).Verdict)
+	h.mayDiverge = true
+	assert.Equal(t, checkers.Valid, checkDurability(h).Verdict)
+	h.Ops[2] = newTxn(2, checkers.ListRead{Key: "1"})
+	assert.Equal(t, checkers.Invalid, checkDurability(h).Verdict)
 }
 
 func TestEveryPlanStoresData(t *testing.T) {

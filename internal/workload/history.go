@@ -78,6 +78,9 @@ func Judge(r *harness.Run) {
 	cs := r.World.Node(r.Plan.ClientNode(1)).(*clientNode).clients
 	for _, w := range cs.Workloads {
 		v := cs.checkHistory(w)
+		if w.Workload == Log {
+			cs.countRetentionEvidence(v.history)
+		}
 		result, property := v.Result, w.Level().Property
 		if result.Verdict == checkers.Invalid {
 			result.Detail += cs.describeWeakerLevel(w, v.history)

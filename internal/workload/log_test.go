@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/seeds"
 	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -83,6 +85,10 @@ func (b *broker) read(r *Request) (result Result) {
 		}
 	}
 	log, now := b.logs[r.Key], b.run.World.Now()
+	if kept := map[string]int{"keeps one": 1, "keeps two": 2}[b.trait]; kept > 0 && len(log) > kept {
+		log = log[len(log)-kept:]
+		result.Oldest = log[0].Offset
+	}
 	if b.trait == "truncates" && now >= b.run.QuietFrom() && len(r.Key) == 1 {
 		log = log[:len(log)/2]
 	}
@@ -135,6 +141,9 @@ func (t brokerTransport) Attempt(_ sim.NodeID, _ *Operation, r *Request) Reply {
 			return Reply{Outcome: sim.Info}
 		}
 	}
+	if t.broker.trait == "wedged" && r.Kind == "append" && r.Key == "c" && run.World.Now() >= run.QuietFrom() {
+		return Reply{Outcome: sim.Info}
+	}
 	return Reply{Outcome: sim.OK, Result: t.broker.apply(r)}
 }
 
@@ -147,12 +156,12 @@ func (sys logSystem) scenario(t *testing.T) *harness.Scenario {
 	space.Faults, space.OpKinds, space.Duration = nil, selection.OpKinds(), nemesis.Range[time.Duration]{Min: 20 * time.Second, Max: 20 * time.Second}
 	return &harness.Scenario{
 		Name: "broker", Space: space, Tail: time.Second,
-		Judge: Judge,
+		Judge: Judge, Evidence: selection.Evidence("operations"),
 		Build: func(r *harness.Run) {
 			b := &broker{run: r, trait: sys.trait, logs: map[string][]storedRecord{}, committed: map[string]int64{}}
 			r.AddServers(func(sim.NodeID) sim.Node { return sim.Spawn(func(*sim.Proc) {}) })
 			clients := Start(r, Config{
-				Workloads: selection, Servers: r.Servers, Healthy: r.Core, Recovery: 20 * time.Second,
+				Workloads: selection, Servers: r.Servers, Healthy: r.Core, Recovery: 20 * time.Second, Rewrite: true,
 				Connect:   func(p *sim.Proc, _ int) Transport { return brokerTransport{p, b} },
 				Malformed: func(_ *Request, err error) { r.Abort(err) },
 			})
@@ -200,6 +209,7 @@ func TestLogAnomaliesAreFound(t *testing.T) {
 		{trait: "early poll"}:                                `[|,] ?nonmonotonic poll`,
 		{trait: "commits ahead"}:                             "uncommitted offset",
 		{trait: "forgets commits", level: "at-least-once"}:   "lost commit",
+		{trait: "wedged"}:                                    "clients are served",
 		{trait: "mute watch"}:                                "clients are served",
 		{trait: "mute poll", operations: "append read poll"}: "clients are served",
 	} {
@@ -218,4 +228,24 @@ func TestMalformedLogResultsAreRejected(t *testing.T) {
 	assert.ErrorContains(t, err, "has the offset -1")
 	_, err = checkRecords(&Request{}, &Result{Values: []string{"v1"}})
 	assert.ErrorContains(t, err, "return them in Records")
+}
+
+func TestCompactedRecordsAreNoEvidence(t *testing.T) {
+	for trait, want := range map[string]map[string]bool{
+		"":          {},
+		"keeps one": {"the logs were compacted away": true},
+		"keeps two": {"most records were compacted": false},
+	} {
+		s := logSystem{operations: "append read", trait: trait}.scenario(t)
+		s.Space.Swarm = false
+		s.Space.Ops = nemesis.Range[int]{Min: 80, Max: 80}
+		next, stop := iter.Pull(seeds.Ranges{{First: 1, Last: 10}}.All())
+		tally := s.Sweep(t.Context(), harness.SweepOptions{Seeds: next})
+		stop()
+		fails := map[string]bool{}
+		for _, remark := range tally.Remarks() {
+			fails[remark.Summary] = remark.Fails
+		}
+		assert.Equal(t, want, fails, trait)
+	}
 }
