@@ -6,7 +6,8 @@ GO       ?= go
 FUZZTIME ?= 10s
 SEEDS    ?= 1-10000
 
-.PHONY: test long all-tests module-tests compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld \
+.PHONY: test long all-tests module-tests vet fresh-sweep all-examples
+.PHONY: compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld \
 	reach accept shots examples workflows nightly cross-examples found exhaustive stories benchmarks-run archive follow-archive
 
 # Slow tests carry a mark of package internal/testtier. test runs the unmarked tests, long those marked Long, and all-tests every
@@ -20,7 +21,7 @@ test:
 
 # long selects its tests by name, so that it does not repeat the quick ones. The docs take longest, so they start first.
 long: files = $(shell grep -rlF 'testtier.Long(' --include='*_test.go' --exclude-dir={realworld,testdata,compat,scenarios} .)
-long: names = $(shell awk -F '[ (]' '/^func / { name = $$2 } /testtier\.Long/ { print name }' $(files) | sort -u | paste -sd '|' -)
+long: names = $(shell awk -F '[ ()]' '/^func / { name = $$2 } /testtier\.Long/ { print name }' $(files) | sort -u | paste -sd '|' -)
 long:
 	@SEEDBED_TEST_TIER=long $(GOTEST) -run '^($(names))$$' ./internal/docs/ $(sort $(dir $(files)))
 	SEEDBED_TEST_TIER=long $(GOTEST) ./scenarios/...
@@ -63,7 +64,15 @@ workflows:
 	CGO_ENABLED=0 $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 # The checks that are too slow for each change. They take hours; .github/workflows/nightly.yml runs them side by side.
-nightly: cross-models cross-examples fuzz mutants found exhaustive stories benchmarks-run
+nightly: vet all-tests all-examples race fresh-sweep cross-models cross-examples fuzz mutants found exhaustive stories benchmarks-run
+
+# go vet on all code; lint runs it only on new code.
+vet:
+	CGO_ENABLED=0 $(GO) vet ./...
+
+# Each commit tries seeds of its own.
+fresh-sweep:
+	$(GO) run ./cmd/seedbed sweep --for 10m --seed-from "$$(git rev-parse HEAD)"
 
 # Every bug in docs/bugs/bugs.yaml still reproduces, from its plan and natively. The native tests need Linux and strace.
 found:
@@ -94,12 +103,13 @@ VULNDB ?= https://vuln.go.dev
 vulnerabilities:
 	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB) ./...
 
-# All tests but the longest under the race detector, scenarios with few seeds: each run uses one goroutine, so more
-# seeds add no concurrency. RACE selects the packages.
-RACE ?= ./...
+# The packages that start goroutines, under the race detector. Scenarios run few seeds: each run uses one goroutine, so more
+# seeds add no concurrency.
+RACE      ?= ./campaign ./guest ./harness/... ./live ./sim ./simtest ./trace
+RACE_TIER ?= long
 race:
 	@if command -v "$$($(GO) env CC)" >/dev/null; then \
-		set -x; SEEDBED_TEST_TIER=quick SEEDBED_SEEDS=1-4 CGO_ENABLED=1 $(GO) test -race -short -timeout 40m $(RACE); \
+		set -x; SEEDBED_TEST_TIER=$(RACE_TIER) SEEDBED_SEEDS=1-4 CGO_ENABLED=1 $(GO) test -race -short -timeout 40m $(RACE); \
 	elif [ "$$CI" = true ]; then \
 		echo "race: the race detector needs a C compiler, and there is none" >&2; exit 1; \
 	else \
@@ -110,7 +120,7 @@ race:
 accept:
 	@if command -v npm >/dev/null; then \
 		set -ex; npm ci --no-audit --no-fund --loglevel=error --prefix export/testdata/accept; \
-		$(GO) test -count=1 -v -run '^TestReadersAccept$$' ./export; \
+		SEEDBED_TEST_TIER=nightly $(GO) test -count=1 -v -run '^TestReadersAccept$$' ./export; \
 	elif [ "$$CI" = true ]; then \
 		echo "accept: the readers need npm, and there is none" >&2; exit 1; \
 	else \
@@ -133,11 +143,16 @@ ETCD  := realworld/etcd/seedbed.yaml realworld/etcd/upgrade.yaml # sound too, bu
 FOUND := $(patsubst %,realworld/%.yaml,engines/badger engines/raftwal engines/rosedb engines/tidwall)
 SOUND += $(patsubst %,realworld/s3/%.yaml,fixed sdks gocloud litestream)
 
+# The sound examples that take longest to compile.
+LARGE := $(patsubst %,realworld/%.yaml,workflows/seedbed engines/pebble engines/etcdwal s3/sdks s3/gocloud s3/litestream \
+	kafka/sarama kafka/sarama-transactions kafka/kafka-go)
+
 # Some seeds of each example, twice: runs must be equal, and valid where nothing is known to be wrong.
 examples:
-	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(SOUND)
-	$(GO) run ./tools/cross -here -sound -seeds 3 -plans 100 $(ETCD)
+	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(filter-out $(LARGE),$(SOUND))
 	$(GO) run ./tools/cross -here -seeds 5 -plans 100 $(FOUND)
+all-examples: examples
+	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(LARGE) $(ETCD)
 
 # The hashes of seeds and plans, across builds, settings, Go releases and CPU architectures. Models take minutes, and real programs many hours.
 cross: cross-models cross-programs

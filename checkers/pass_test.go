@@ -160,7 +160,7 @@ func TestPassAgreesOnSwaps(t *testing.T) {
 
 // TestLongSwaps judges long histories with many unknown outcomes, of which one search after another runs out of its budget.
 func TestLongSwaps(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	m := CASRegisterModel()
 	m.Budget = 1e6
 	ops := casLoad(1, 20_000, 5, 59, 5)

@@ -58,7 +58,7 @@ func TestOnceAgreesWithTheSearch(t *testing.T) {
 // TestTwentyClients judges one register of few values that twenty clients use at a time, where a search that goes back and
 // forth does not come to an end.
 func TestTwentyClients(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	for _, swaps := range []bool{false, true} {
 		for seed := range tries(100) {
 			load := func() []*sim.Op {
@@ -113,7 +113,7 @@ func TestRegistersThatBegin(t *testing.T) {
 // TestFortyClients judges keys and logs that work, as forty clients of a replicated service leave them behind: values of their
 // own, and many unknown outcomes that stay possible for ever. Then some reads are spoilt.
 func TestFortyClients(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	for _, c := range []struct {
 		model        Model
 		ops, clients int // on one key, or one log

@@ -124,7 +124,7 @@ func TestZonesNamePhantoms(t *testing.T) {
 
 // TestLongPartitions judges a million operations on one register, of which one in the middle is stale.
 func TestLongPartitions(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	ops := registerLoad(1, 1_000_000, 5, 0)
 	require.Equal(t, Valid, Linearizable(RegisterModel(), ops).Verdict)
 	m := RegisterModel()

@@ -44,7 +44,7 @@ func TestCodeCoverageOfAProgram(t *testing.T) {
 }
 
 func TestCodeCoverageOfAModel(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	dir, program := t.TempDir(), filepath.Join(t.TempDir(), "pong")
 	outsideModule(t, dir)
 	writeScenario := func(text string) {

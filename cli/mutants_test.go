@@ -16,7 +16,7 @@ import (
 
 // TestMutantsOfAnotherModule builds a command line in a module of its own, with mutants beside its only package, and lets it look for them.
 func TestMutantsOfAnotherModule(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("no go command here: ", err)
 	}

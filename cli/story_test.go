@@ -47,7 +47,7 @@ func newSpecRegistry(t *testing.T) *harness.Registry {
 
 // The patterns name the cause that docs/bugs gives, and no time or step, so that a plan can be renewed.
 func TestStoriesOfFoundBugs(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	t.Chdir("..")
 	registry := newSpecRegistry(t)
 	for _, bug := range []struct{ plan, cause string }{

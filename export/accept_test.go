@@ -12,11 +12,13 @@ import (
 
 	"github.com/seedbed-sim/seedbed/export"
 	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // TestReadersAccept has Mermaid's own parser, a reader of EDN, and JavaScript as ShiViz uses it read what is exported of a
 // real run and of traces that may say anything. make accept installs them.
 func TestReadersAccept(t *testing.T) {
+	testtier.Nightly(t)
 	const dir = "testdata/accept"
 	_, missing := exec.LookPath("node")
 	if missing == nil {

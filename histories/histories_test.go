@@ -394,7 +394,7 @@ func writeLoad(w io.Writer, form string, n int) {
 
 // TestAMillionOperations reads them in little memory.
 func TestAMillionOperations(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	if testing.Short() || race.On {
 		t.Skip("long")
 	}

@@ -177,7 +177,7 @@ func (p *tab) serve(data []byte, about report.About, watch ...func(r *http.Reque
 
 // A long run comes in parts of a few requests each, and what is not looked at does not come at all.
 func TestLongRunsAreServedByParts(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	if testing.Short() || race.On {
 		t.Skip("a long run")
 	}

@@ -56,7 +56,7 @@ func (p *tab) middle(items float64) {
 
 // TestMillionSteps draws a long run. How long that takes is for BenchmarkMillionSteps to tell, since others use the machine.
 func TestMillionSteps(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	if testing.Short() || race.On {
 		t.Skip("a long run")
 	}

@@ -110,7 +110,7 @@ func raftLogs(t *testing.T, p *tab, s *harness.Scenario, plan nemesis.Plan) {
 
 // Every log model has a log view, with what its records are and what is durable.
 func TestLogViewOfEachModel(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	p := newTab(t, "light")
 	for name, names := range map[string][]string{
 		"arithmetic/active": {"log of"},

@@ -16,7 +16,7 @@ func TestOlepViews(t *testing.T) { run(t, "olep/views") }
 
 // A recorded run has the views that it had, as of each record, and each differs from the one before it by what it says.
 func TestViewsOfRecordings(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	for _, name := range []string{
 		"olep/assets", "olep/log", "olep/log-raft", "olep/one-log", "olep/payments", "olep/stream", "olep/views",
 	} {

@@ -15,7 +15,7 @@ import (
 // Ten times the nodes make more steps, and each step takes no more memory than before: nothing is copied for each node, or
 // looked at for each step. Where a scenario refuses the size, Check says why.
 func TestStepsOfLargeClustersCostNoMore(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	if testing.Short() {
 		t.Skip("runs 35 clusters of ten times their size")
 	}

@@ -13,7 +13,7 @@ import (
 
 // What holds in small runs holds in large ones: nothing in a scenario knows how much clients have to do.
 func TestTenTimesTheWork(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	const all = "@operations=10x@clients=10x@duration=10x"
 	for name, seeds := range map[string][]uint64{
 		"raft/kv@operations=10x":     {9, 10}, // clients are busy long after the tail

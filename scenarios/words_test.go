@@ -20,7 +20,7 @@ import (
 
 // Each rule of the words is about something that nodes say, to others or to nobody, and each group of its match is there.
 func TestWordsAreAboutFacts(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	unsaid := rules{}
 	for _, s := range scenarios.Catalogue().All() {
 		if s.Words == nil {

@@ -16,13 +16,15 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [cross-models, cross-examples, fuzz, mutants, found, exhaustive, stories, benchmarks-run] # the parts of make nightly
+        target: [vet, all-tests, all-examples, race, fresh-sweep, cross-models, cross-examples, fuzz, mutants, found, exhaustive, stories, benchmarks-run] # the parts of make nightly
     env:
       CI: "true"
     steps:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends qemu-user strace
+      - if: ${{ matrix.target == 'all-tests' || matrix.target == 'race' }}
+        run: .ci/tools && apt-get -qq install -y --no-install-recommends nodejs npm
       - run: make ${{ matrix.target }}
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4

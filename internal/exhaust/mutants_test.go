@@ -16,7 +16,7 @@ import (
 
 // Each of these mutants passes the default schedule, so only a deviation can expose it.
 func TestExploreFindsRaftMutants(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	if testing.Short() {
 		t.Skip("it compiles a program")
 	}

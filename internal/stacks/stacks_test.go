@@ -193,7 +193,7 @@ func TestAnEndlessInitializationNamesItsStack(t *testing.T) {
 }
 
 func TestTheLeaderThatForgotItsFollower(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	if testing.Short() {
 		t.Skip("it compiles hashicorp/raft")
 	}

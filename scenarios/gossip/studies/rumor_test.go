@@ -18,7 +18,7 @@ var all = measured.Studies(studies.Studies())
 // printed; traffic and t_last within 3 in 100, or likewise; and all within our own interval of that, as a test has fewer seeds
 // than the study.
 func TestEpidemicAgreesWithTheTables(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	for _, table := range []struct {
 		args  []string
 		digit []float64 // half of the last one of each residue
@@ -85,7 +85,7 @@ func TestEpidemicVariants(t *testing.T) {
 
 // Rounds grow as the laws have it: by as much for each factor of ten.
 func TestRoundsFollowTheLaws(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	r := all.Run(t, "gossip/rounds", 10, "--nodes", "1000,10000")
 	push, both := r.Rows[1].Values[0].Mean-r.Rows[0].Values[0].Mean, r.Rows[3].Values[0].Mean-r.Rows[2].Values[0].Mean
 	assert.InDelta(t, math.Log2(10)+math.Log(10), push, 1, "push")

@@ -14,7 +14,7 @@ import (
 // replace, or others have told. Depth catches up with those owners of whom most is missing, as a whole, and does better.
 // Precise reconciliation that prefers the newest leaves the fewest stale but starves some: its worst is the worst of all.
 func TestOrdersDifferUnderOverload(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	r := all.Run(t, "gossip/scuttlebutt", 12)
 	column := func(row, column int) measure.Estimate { return r.Rows[row].Values[column] }
 	less := func(a, b measure.Estimate, what string) {

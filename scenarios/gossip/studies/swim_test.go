@@ -61,7 +61,7 @@ func TestSwimLoadIsConstant(t *testing.T) {
 
 // Detection takes a probe, which takes a period or so whatever the size, and a suspicion, which grows with its logarithm.
 func TestSwimDetectionTime(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	m := swimMeans(t, 10, "first", "--over", "members")
 	for _, detector := range []string{"swim", "lifeguard"} {
 		for i, suspicion := range []float64{6.02, 7.53, 9.03, 10.54, 12.04} { // 5 log10 n

@@ -33,7 +33,7 @@ func TestPaymentsScale(t *testing.T) {
 
 // One fee log has a record of each payment, and its executor takes so many a second.
 func TestOneFeeLogIsAKnee(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	r := all.Run(t, "olep/scaling", 2, "--variant", "unsharded", "--partitions", "1,2,8,32")
 	m := measured.Means(r)
 	require.Greater(t, m["unsharded 2"][efficiency], 0.7)
@@ -62,7 +62,7 @@ func TestHotAccountsAreApart(t *testing.T) {
 
 // The article: an account's progress does not depend on whether the partitions of others are up.
 func TestPaymentsAreIsolated(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	m := measured.Means(all.Run(t, "olep/isolation", 3, "--partitions", "8", "--window", "500ms"))
 	const late = 8
 	for _, wrong := range []string{"dead", "slow"} {

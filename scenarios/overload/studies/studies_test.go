@@ -17,7 +17,7 @@ var all = measured.Studies(studies.Studies())
 
 // The longest queues take 40 million requests for a mean that is good to 2 %, so they get a tenth of them here.
 func TestQueuesAreAsInTheory(t *testing.T) {
-	testtier.Long(t)
+	testtier.Nightly(t)
 	for loads, within := range map[string]float64{"50,80": 2, "95": 6} {
 		seeds := uint64(8)
 		if loads == "95" {
