@@ -20,7 +20,7 @@ test:
 	SEEDBED_TEST_TIER=quick $(GOTEST) $(PACKAGES)
 
 # long selects its tests by name, so that it does not repeat the quick ones. The docs take longest, so they start first.
-long: files = $(shell grep -rlF 'testtier.Long(' --include='*_test.go' --exclude-dir={realworld,testdata,compat,scenarios} .)
+long: files = $(shell grep -rlF testtier.Long --include='*_test.go' --exclude-dir={realworld,testdata,compat,scenarios} .)
 long: names = $(shell awk -F '[ ()]' '/^func / { name = $$2 } /testtier\.Long/ { print name }' $(files) | sort -u | paste -sd '|' -)
 long:
 	@SEEDBED_TEST_TIER=long $(GOTEST) -run '^($(names))$$' ./internal/docs/ $(sort $(dir $(files)))
