@@ -64,11 +64,17 @@ func startGroup(c *cluster, transactional bool) {
 		fenced:    r.Checks.Always("no offset is committed after one of a later generation"),
 		covered:   r.Checks.Always("every record below a committed offset has been processed"),
 	}
+	checkGroup := watchGroupCoordinator(r)
 	if transactional {
 		g.exactlyOnce = r.Checks.Always("each input has one output, in order")
-		c.start(core.Hooks{Offset: g.checkOffset, Visible: g.checkOutput}, kafka.Topic{Name: results.Topic})
+		checkTxn := watchTxnCoordinator(r)
+		checkBoth := func(s *sim.Step, p kafka.Partition, b *core.Batch) {
+			checkGroup(s, p, b)
+			checkTxn(s, p, b)
+		}
+		c.start(core.Hooks{Committed: checkBoth, Offset: g.checkOffset, Visible: g.checkOutput}, kafka.Topic{Name: results.Topic})
 	} else {
-		c.start(core.Hooks{Offset: g.checkOffset})
+		c.start(core.Hooks{Committed: checkGroup, Offset: g.checkOffset})
 	}
 	declareSituation[core.MemberRemoved](r, "a group loses a member")
 	r.SpawnClients(func(p *sim.Proc, number int, ops []nemesis.Op) {

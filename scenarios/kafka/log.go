@@ -111,6 +111,7 @@ func (t *transport) read(p kafka.Partition, key string, offset int64, wait time.
 	records, _, err := t.client.Fetch(p, offset, wait)
 	if errors.Is(err, kafka.ErrOffsetOutOfRange) {
 		if result.Oldest, err = t.client.StartOffset(p); err == nil {
+			t.records.checkLogStart(p, result.Oldest)
 			records, _, err = t.client.Fetch(p, max(offset, result.Oldest), wait)
 		}
 	}
@@ -132,6 +133,7 @@ func (s slot) String() string { return nameRecord(s.partition, s.offset) }
 
 // recordChecker compares acknowledgements with the committed log as they happen. Each batch has one record.
 type recordChecker struct {
+	cluster                 *cluster
 	acknowledged, committed map[slot]string
 	slots                   map[string]slot // by value
 	survives, once          *checkers.Property
@@ -139,7 +141,7 @@ type recordChecker struct {
 
 func newRecordChecker(c *cluster) *recordChecker {
 	checker := &recordChecker{
-		acknowledged: map[slot]string{}, committed: map[slot]string{}, slots: map[string]slot{},
+		cluster: c, acknowledged: map[slot]string{}, committed: map[slot]string{}, slots: map[string]slot{},
 		survives: c.run.Checks.Always(acknowledgedSurvives),
 	}
 	if c.anomaly != acknowledgedSurvives { // a log that loses records also forgets their sequence numbers
@@ -176,6 +178,13 @@ func (c *recordChecker) compare(at slot) {
 func (c *recordChecker) checkLoss(s *sim.Step, p kafka.Partition, b *core.Batch) {
 	if at := (slot{p, b.Offset}); c.acknowledged[at] != "" {
 		c.survives.Violatef("%s was acknowledged as %v, but %v leads without it", c.acknowledged[at], at, s.Node)
+	}
+}
+
+// checkLogStart keeps a broker from excusing its own losses: the workload demands no record below a reported start.
+func (c *recordChecker) checkLogStart(p kafka.Partition, reported int64) {
+	if start := c.cluster.ledger.Start(p); reported > start {
+		c.survives.Violatef("a consumer is told to skip to offset %d, but retention has kept %v", reported, slot{p, start})
 	}
 }
 

@@ -53,7 +53,11 @@ func delayRequestsOnly(s *harness.Scenario) {
 
 func startTransactions(c *cluster) {
 	r, checker := c.run, newTxnChecker(c)
-	c.start(core.Hooks{Visible: checker.checkVisible, Aborted: checker.checkAborted})
+	hooks := core.Hooks{Visible: checker.checkVisible, Aborted: checker.checkAborted}
+	if c.anomaly == "" {
+		hooks.Committed = watchTxnCoordinator(r)
+	}
+	c.start(hooks)
 	declareSituation[core.TransactionTimedOut](r, "a transaction times out")
 	countFenced := r.Situation("a producer is fenced")
 	var committed, scanned uint64 // clients in the final phase
