@@ -2,7 +2,7 @@ name: seedbed sweep
 description: Sweep seeds of a cluster spec or of your own scenarios, upload the findings, and write a job summary.
 inputs:
   scenarios:
-    description: Cluster specs or scenario names, separated by spaces.
+    description: Cluster specs or scenario names, separated by spaces or newlines.
     default: seedbed.yaml
   minutes:
     description: How long to sweep.
@@ -26,6 +26,7 @@ runs:
         SWEEP_SCENARIOS: ${{ inputs.scenarios }}
         SWEEP_MINUTES: ${{ inputs.minutes }}
         SWEEP_COMMAND: ${{ inputs.command }}
+        SWEEP_JOB_INDEX: ${{ strategy.job-index }}
       run: '"$GITHUB_ACTION_PATH/.github/sweep"'
     - name: Upload findings
       if: ${{ !cancelled() }}
