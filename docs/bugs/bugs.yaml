@@ -3,6 +3,8 @@
 #
 # name        names the plan ../plans/found/NAME.json, its variants NAME.*.json, and an open bug's report open/NAME.md
 # known       the URL of an upstream description; without one the bug is new, and may have a related URL
+# breaks      for a new bug that counts: the documented guarantee, the URL of its source, and the trigger on default Linux
+# hardening   for any other new finding: why it does not count. Both fields are model-labelled
 # fixed_in    the fixed version; page then links to the description, and clean counts the seeds swept on that version
 # spec        a cluster spec below realworld, without ".yaml", or a scenario of realworld/etcdraft
 # with        MODULE:VERSION, if the spec's go.mod has another release
@@ -11,7 +13,7 @@
 # signature   one for the signature of a sweep's finding, if that differs
 # first_find  as printed by: go run ./tools/bugs measure NAME. Its sweep marks other seeds: plain or 9fc9850;
 #             estimated marks a CPU time that was derived from the mean cost of a seed, and exceeded one in which measure found nothing
-# native      a test below realworld, with the build tag bugs, that fails with "BUG:"
+# native      a test below realworld, with the build tag bugs, that fails with "BUG:"; spaces separate several
 #
 # realworld/etcdraft/found builds and sweeps the releases of etcd's Raft, and supplies their failure, first_find and clean.
 
@@ -26,6 +28,10 @@
   signature: 'keys: linearizable'
   first_find: {seed: 10, cpu_s: 19.8}
   native: {dir: engines/native, test: TestBadgerCompaction}
+  breaks:
+    guarantee: transactions are ACID
+    source: https://github.com/dgraph-io/badger/blob/v4.9.6/README.md?plain=1#L19
+    trigger: one failure to create a file
 
 - name: etcd-snapshot-rename-lost
   project: etcd
@@ -36,6 +42,10 @@
   spec_first: yes
   evidence: spec in 6745abc6, cause in 50332355
   failure: 'strict serializable.*incompatible order'
+  breaks:
+    guarantee: completed operations are durable and strictly serializable
+    source: https://etcd.io/docs/current/learning/api_guarantees/
+    trigger: a power failure just after a snapshot arrives
 
 - name: bbolt-killed-commit
   project: bbolt
@@ -47,6 +57,10 @@
   evidence: spec in 26d06018, cause in 0f1f3ab4
   failure: 'panic: invalid page type'
   native: {dir: engines/native, test: TestBoltKilledCommit}
+  breaks:
+    guarantee: a crash only rolls back unfinished transactions
+    source: https://github.com/etcd-io/bbolt/blob/v1.5.1/doc.go#L10
+    trigger: a kill, then a power failure on a device that reorders unsynced writes
 
 - name: bbolt-failed-sync
   project: bbolt
@@ -60,6 +74,10 @@
   signature: 'no database is corrupted'
   first_find: {seed: 30, sweep: plain, cpu_s: 80.7, exceeded: true}
   native: {dir: engines/native, test: TestBoltFailedSync}
+  breaks:
+    guarantee: a crash only rolls back unfinished transactions
+    source: https://github.com/etcd-io/bbolt/blob/v1.5.1/doc.go#L10
+    trigger: an I/O error, a further commit, and a power failure
 
 - name: badger-failed-sync
   project: Badger
@@ -72,6 +90,10 @@
   signature: 'phantom read|strict serializable'
   first_find: {seed: 24, cpu_s: 37.7}
   native: {dir: engines/native, test: TestBadgerFailedSync}
+  breaks:
+    guarantee: with `SyncWrites`, writes survive a hard reboot
+    source: https://github.com/dgraph-io/badger/blob/v4.9.6/options.go#L375
+    trigger: an I/O error, then a power failure
 
 - name: badger-missing-table
   project: Badger
@@ -84,6 +106,10 @@
   failure: 'file does not exist for table'
   first_find: {seed: 20, sweep: 9fc9850, cpu_s: 188.0, exceeded: true}
   native: {dir: engines/native, test: TestBadgerMissingTable}
+  breaks:
+    guarantee: transactions are ACID
+    source: https://github.com/dgraph-io/badger/blob/v4.9.6/README.md?plain=1#L19
+    trigger: one I/O error
 
 - name: rosedb-wal-torn-write
   project: RoseDB WAL
@@ -96,6 +122,7 @@
   signature: 'keys: linearizable|slice bounds|readInternal'
   first_find: {seed: 9, cpu_s: 9.9}
   native: {dir: engines/native, test: TestRoseDBTornWrite}
+  hardening: Recovery from a torn tail is not documented. The reader reports the bad checksum, and the caller can skip the segment.
 
 - name: rosedb-wal-joined-entries
   project: RoseDB WAL
@@ -107,6 +134,10 @@
   failure: 'nobody wrote this'
   first_find: {seed: 675, sweep: 9fc9850}
   native: {dir: engines/native, test: TestRoseDBJoinedEntries}
+  breaks:
+    guarantee: with `Sync`, each write is durable
+    source: https://github.com/rosedblabs/wal/blob/v1.3.8/options.go#L21
+    trigger: a write that is cut at a 32 KiB boundary
 
 - name: pebble-empty-checkpoint
   project: Pebble
@@ -118,6 +149,10 @@
   failure: 'open checkpoint.*malformed manifest'
   first_find: {seed: 110, cpu_s: 103.4}
   native: {dir: pebble/native, test: TestCheckpointAfterKilledOpen}
+  breaks:
+    guarantee: a checkpoint is a snapshot of the database, with its manifest
+    source: https://github.com/cockroachdb/pebble/blob/v2.1.7/checkpoint.go#L133
+    trigger: a kill
 
 - name: pebble-failed-open-panics
   project: Pebble
@@ -130,6 +165,7 @@
   signature: 'panic in genericcache'
   first_find: {seed: 24, cpu_s: 31.8}
   native: {dir: pebble/native, test: TestFailedOpenPanics}
+  hardening: "`Open` fails either way, and no data is lost. Its documentation does not rule out a panic after a disk error."
 
 - name: pebble-blob-abort
   project: Pebble
@@ -156,17 +192,22 @@
   signature: 'keys: linearizable'
   first_find: {seed: 25, cpu_s: 28.8}
   native: {dir: pebble/native, test: TestMarkerLost}
+  hardening: It needs reordered directory operations, which ext4 rules out.
 
 - name: raft-wal-sealed
   project: raft-wal
-  title: appends fail after a restart during rotation
+  title: appends fail after a restart during rotation or truncation
   version: v0.4.2
   spec: engines/raftwal
   spec_first: yes
   evidence: spec in 6e057ae9, cause in 21f87466
   failure: 'segment is sealed'
   first_find: {seed: 1, cpu_s: 2.4}
-  native: {dir: engines/native, test: TestRaftWALSealed}
+  native: {dir: engines/native, test: TestRaftWALSealed TestRaftWALSealedByTruncation}
+  breaks:
+    guarantee: recovery handles a crash between a seal and its metadata update
+    source: https://github.com/hashicorp/raft-wal/blob/v0.4.2/README.md?plain=1#L328
+    trigger: a kill, or `Close`
 
 - name: raft-self-demotion
   project: hashicorp/raft
@@ -180,6 +221,10 @@
   failure: 'clients are served.*n1: 503[^;]*; n2: 503[^;]*; n3: 503'
   first_find: {seed: 1294, cpu_s: 763, estimated: true}
   native: {dir: raftkv/native, test: TestLeaderDemotesItself}
+  breaks:
+    guarantee: three servers tolerate one failure
+    source: https://github.com/hashicorp/raft/blob/v1.8.0/README.md?plain=1#L112
+    trigger: lost messages during two membership changes
 
 - name: nats-shutdown-drops-consumers
   project: NATS
@@ -192,6 +237,10 @@
   failure: 'clients are served.*consumer not found'
   first_find: {cpu_s: 1280, estimated: true}
   native: {dir: nats/native, test: TestShutdownDuringRecovery}
+  breaks:
+    guarantee: a durable consumer stays until it is deleted
+    source: https://github.com/nats-io/nats.docs/blob/02c7b9f10219c683cee7f05075a062fa6665b08c/nats-concepts/jetstream/consumers.md
+    trigger: a kill, then SIGTERM
 
 - name: nats-drained-queue
   project: NATS
@@ -204,6 +253,10 @@
   failure: 'clients are served.*no response from stream'
   first_find: {cpu_s: 1110, estimated: true}
   native: {dir: nats/native, test: TestDrainedQueue}
+  breaks:
+    guarantee: a cluster operates while it has a quorum, also after a complete restart
+    source: https://github.com/nats-io/nats.docs/blob/0524c486f8f031384f2376cabe238b5b0e026514/running-a-nats-service/configuration/clustering/jetstream_clustering/README.md
+    trigger: power failures of all replicas before writeback
 
 - name: nats-no-leader
   project: NATS
@@ -215,6 +268,10 @@
   evidence: spec in ab422651, cause in 2ed4830f
   failure: 'clients are served.*no response from stream'
   first_find: {seed: 678, sweep: 9fc9850}
+  breaks:
+    guarantee: a cluster operates while it has a quorum
+    source: https://github.com/nats-io/nats.docs/blob/0524c486f8f031384f2376cabe238b5b0e026514/running-a-nats-service/configuration/clustering/jetstream_clustering/README.md
+    trigger: crashes and partitions; shown only in the simulator
 
 - name: prometheus-repair-loses-segment
   project: Prometheus WAL
@@ -227,6 +284,10 @@
   failure: 'keys: linearizable.*returned absent'
   first_find: {seed: 62, cpu_s: 30.1}
   native: {dir: prometheus/native, test: TestRepairLosesSegment}
+  breaks:
+    guarantee: a repair discards the data after the corruption
+    source: https://github.com/prometheus/prometheus/blob/v0.316.0/tsdb/wlog/wlog.go#L398
+    trigger: a full disk or a crash during a repair
 
 - name: prometheus-repair-leaves-gap
   project: Prometheus WAL
@@ -239,6 +300,7 @@
   failure: 'segments are not sequential'
   first_find: {seed: 25, cpu_s: 16.0}
   native: {dir: prometheus/native, test: TestRepairLeavesGap}
+  hardening: "`Repair` is documented as an attempt, and the manual tells operators to remove corrupt files. No further data is lost."
 
 - name: prometheus-checkpoint-failed-sync
   project: Prometheus WAL
@@ -251,6 +313,10 @@
   failure: 'read checkpoint: corruption'
   first_find: {seed: 15, cpu_s: 10.3}
   native: {dir: prometheus/native, test: TestCheckpointIgnoresFailedSync}
+  breaks:
+    guarantee: the log protects recent samples from crashes
+    source: https://github.com/prometheus/prometheus/blob/v0.316.0/docs/storage.md?plain=1#L23
+    trigger: an I/O error, then a reboot
 
 - name: prometheus-torn-record
   project: Prometheus WAL
@@ -263,6 +329,7 @@
   failure: 'create checkpoint: read segments: corruption'
   first_find: {seed: 390, cpu_s: 148, estimated: true}
   native: {dir: prometheus/native, test: TestTornRecordBlocksCheckpoints}
+  hardening: The plan cuts a write inside a block. A full ext4 disk does not, and the alignment that it would need was not reproduced.
 
 - name: prometheus-record-with-hole
   project: Prometheus WAL
@@ -274,6 +341,7 @@
   failure: 'valid checksum: invalid size'
   first_find: {seed: 1350, cpu_s: 510, estimated: true}
   native: {dir: prometheus/native, test: TestRecordWithHole}
+  hardening: Such a hole was never observed on a real file system, and Prometheus repairs a record that it cannot decode.
 
 - name: nsq-exit-hangs
   project: NSQ
@@ -286,6 +354,10 @@
   failure: 'clients are served.*connection refused'
   first_find: {seed: 54, cpu_s: 19.1}
   native: {dir: nsq/native, test: TestExitHangs}
+  breaks:
+    guarantee: SIGTERM shuts nsqd down cleanly, and persists its messages
+    source: https://github.com/nsqio/nsqio.github.io/blob/379c3b493cd08dd868d4adb27274883267f7065d/_posts/2012-01-01-design.md?plain=1#L153
+    trigger: a slow client
 
 - name: nsq-duplicate-stalls
   project: NSQ
@@ -298,6 +370,7 @@
   failure: 'clients are served.*/stats'
   first_find: {seed: 1232, cpu_s: 295, estimated: true}
   native: {dir: nsq/native, test: TestDuplicateStallsConsumer}
+  hardening: It needs an unclean exit, which the delivery guarantee excludes. No message is lost, and reconnecting ends the stall.
 
 - name: nsq-producer-hangs
   project: go-nsq
@@ -310,6 +383,10 @@
   failure: 'clients are served.*has not returned'
   first_find: {seed: 446, cpu_s: 104, estimated: true}
   native: {dir: nsq/native, test: TestProducerHangs}
+  breaks:
+    guarantee: a producer reconnects when it publishes
+    source: https://github.com/nsqio/go-nsq/blob/v1.1.0/producer.go#L25
+    trigger: a closed connection, and a race
 
 - name: dragonboat-tan-index
   project: Dragonboat
@@ -321,6 +398,7 @@
   failure: 'failed to get term, entry unavailable'
   first_find: {seed: 58, cpu_s: 65, estimated: true}
   native: {dir: dragonboat/native, test: TestTanIndex}
+  hardening: Tan is experimental and not the default, and the tested commits are from the unstable development branch.
 
 - name: watermill-handler-outlives
   project: Watermill
@@ -333,6 +411,10 @@
   failure: 'a handler outlives the router'
   first_find: {seed: 4042, cpu_s: 629, estimated: true}
   native: {dir: watermill/native, test: TestHandlerOutlivesRouter}
+  breaks:
+    guarantee: "`Close` waits for all handlers"
+    source: https://github.com/ThreeDotsLabs/watermill/blob/v1.5.3/docs/content/docs/messages-router.md?plain=1#L76
+    trigger: a race
 
 - name: workflows-dirty-database
   project: go-workflows
@@ -344,6 +426,7 @@
   evidence: spec in a821d1d6, cause in d3447933
   failure: 'Dirty database version'
   first_find: {seed: 132, cpu_s: 196.3}
+  hardening: By design, golang-migrate leaves an interrupted migration to the operator. The database is still empty.
 
 - name: goleveldb-current-lost
   project: goleveldb
@@ -355,6 +438,7 @@
   failure: 'entry point either missing'
   first_find: {seed: 335, sweep: 9fc9850}
   native: {dir: engines/native, test: TestLevelDBCurrentLost}
+  hardening: It needs a file system that stays writable after a directory's fsync fails, which was not shown for ext4. No data is lost.
 
 - name: goleveldb-first-start
   project: goleveldb
@@ -366,6 +450,7 @@
   failure: 'entry point either missing'
   first_find: {seed: 646, sweep: 9fc9850}
   native: {dir: engines/native, test: TestLevelDBFirstStart}
+  hardening: The check is deliberate, the documented recovery works, and the database is still empty.
 
 - name: litestream-own-lease
   project: Litestream
@@ -377,6 +462,7 @@
   failure: 'not refused because of its own lease'
   first_find: {seed: 2, cpu_s: 7.6}
   native: {dir: s3/native, test: TestOwnLease}
+  hardening: No guarantee covers the case. Mutual exclusion holds, the lease expires, and no command calls this code.
 
 - name: badger-empty-file
   project: Badger

@@ -55,22 +55,51 @@ func TestEveryOpenBugHasAReport(t *testing.T) {
 		file := "docs/bugs/open/" + b.Name + ".md"
 		reports = append(reports, file)
 		report := readFile(t, file)
-		for _, part := range []string{
-			b.Version, b.Known, b.Related, b.Native.Test, b.Name + ".json", ".go:",
+		assert.Equal(t, b.isHardening(), strings.Contains(report, "README.md#hardening"), "whether %s says that it is hardening", file)
+		for _, part := range append(strings.Fields(b.Native.Test),
+			b.Version, b.Known, b.Related, b.Name+".json", ".go:",
 			"## Consequence", "## Cause", "## Reproduction", "## Suggested fix",
 			"**Contract:**", "**Linux:**", "**Native:**", "**Tracker:**",
-		} {
+		) {
 			assert.True(t, strings.Contains(report, part), "%s lacks %q", file, part)
 		}
 	}
 	assert.ElementsMatch(t, reports, listFiles(t, "docs/bugs/open/*"))
 }
 
-const minimalEntry = "- name: a\n  project: p\n  title: t\n  version: v1\n  spec: s\n  failure: f\n"
+const (
+	unclassifiedEntry = "- name: a\n  project: p\n  title: t\n  version: v1\n  spec: s\n  failure: f\n"
+	minimalEntry      = unclassifiedEntry + "  hardening: by design\n"
+	breaksField       = "  breaks: {guarantee: g, source: 'https://example.com', trigger: a kill}\n"
+)
+
+func TestNewFindingsMustBeClassified(t *testing.T) {
+	for entry, want := range map[string]string{
+		unclassifiedEntry:           "needs either breaks",
+		minimalEntry + breaksField:  "needs either breaks",
+		minimalEntry + "  known: k": "omit them for a known bug",
+		unclassifiedEntry + "  breaks: {guarantee: g, trigger: t}": "URL of its source",
+	} {
+		_, err := parseBugs([]byte(entry))
+		assert.ErrorContains(t, err, want)
+	}
+}
+
+func TestHeadlineCountsOnlyBrokenGuarantees(t *testing.T) {
+	for entry, want := range map[string]string{
+		unclassifiedEntry + breaksField:  `(?s)\[1 new.* 0 findings.* 0 known`,
+		minimalEntry:                     `(?s)\[0 new.* 1 findings.* 0 known`,
+		unclassifiedEntry + "  known: k": `(?s)\[0 new.* 0 findings.* 1 known`,
+	} {
+		bugs, err := parseBugs([]byte(entry))
+		require.NoError(t, err)
+		assert.Regexp(t, want, formatHeadline(bugs, ""))
+	}
+}
 
 func TestInvalidEntriesAreRejected(t *testing.T) {
 	for addition, want := range map[string]string{
-		"  fixed: v2":                 "line 7: field fixed not found",
+		"  fixed: v2":                 "line 8: field fixed not found",
 		"  fixed_in: v2":              "both fixed_in and page",
 		"  spec_first: maybe":         "must be yes or no",
 		"  spec_first: yes":           "requires evidence",
@@ -87,7 +116,6 @@ func TestMissingFiguresAreShownAsUnknown(t *testing.T) {
 	bugs, err := parseBugs([]byte(minimalEntry))
 	require.NoError(t, err)
 	assert.Contains(t, formatTable(bugs), "| ? | ? | ? | open |")
-	assert.Equal(t, "1 new and 0 known bugs", formatCounts(bugs))
 }
 
 func TestReplayDemandsTheExpectedFailure(t *testing.T) {

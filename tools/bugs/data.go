@@ -33,7 +33,17 @@ type bug struct {
 	Failure, Signature            string
 	FirstFind                     firstFind `yaml:"first_find"`
 	Native                        nativeTest
+	Breaks                        breach
+	Hardening                     string
 }
+
+// A breach is the reason why a new bug counts.
+type breach struct{ Guarantee, Source, Trigger string }
+
+// Exactly one of these holds for a valid entry.
+func (b bug) isCounted() bool   { return b.Breaks != breach{} }
+func (b bug) isHardening() bool { return b.Hardening != "" }
+func (b bug) isKnown() bool     { return b.Known != "" }
 
 type firstFind struct {
 	Seed       int
@@ -115,6 +125,14 @@ func (b bug) validate() error {
 		return errors.New("spec_first requires evidence")
 	case !isKnownSweep:
 		return errors.New("first_find.sweep must be plain or 9fc9850; omit it for a default sweep")
+	case b.isKnown() && (b.isCounted() || b.isHardening()):
+		return errors.New("breaks and hardening classify new findings; omit them for a known bug")
+	case !b.isKnown() && b.isCounted() == b.isHardening():
+		return errors.New("a new finding needs either breaks, with a documented guarantee, or hardening, with a reason")
+	case b.isCounted() && (b.Breaks.Guarantee == "" || b.Breaks.Trigger == "" || !strings.HasPrefix(b.Breaks.Source, "https://")):
+		return errors.New("breaks needs the guarantee, the https URL of its source, and the trigger on default Linux")
+	case b.Native.Dir != "" && b.Native.Test == "":
+		return errors.New("native needs the name of a test")
 	}
 	_, err := regexp.Compile(b.Failure)
 	return err

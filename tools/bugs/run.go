@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 )
 
@@ -36,9 +37,15 @@ func (r *runner) replayPlans(b bug) (string, error) {
 	return "reproduced", nil
 }
 
-func runNativeTest(b bug) (string, error) {
-	o := execute("go", "-C", "realworld/"+b.Native.Dir, "test", "-tags=bugs", "-count=1", "-run", "^"+b.Native.Test+"$")
-	return o.expect(exitFailure, "BUG: .*")
+func runNativeTest(b bug) (message string, err error) {
+	for test := range strings.FieldsSeq(b.Native.Test) {
+		o := execute("go", "-C", "realworld/"+b.Native.Dir, "test", "-tags=bugs", "-count=1", "-run", "^"+test+"$")
+		message, err = o.expect(exitFailure, "BUG: .*")
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", test, err)
+		}
+	}
+	return message, nil
 }
 
 func (r *runner) measureFirstFind(b bug) (string, error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -29,10 +30,10 @@ func writePages(bugs []bug) error {
 
 // renderPages returns the up-to-date text of each file that has a generated part.
 func renderPages(bugs []bug) (map[string]string, error) {
-	counts := formatCounts(bugs)
 	pages := map[string]string{
-		"README.md":           "**seedbed has found [" + counts + "](docs/bugs/README.md) in released software.**\n",
-		"docs/bugs/README.md": "seedbed has found " + counts + " in released, unmodified software.\n\n" + formatTable(bugs) + "\n",
+		"README.md": formatHeadline(bugs, "docs/bugs/README.md"),
+		"docs/bugs/README.md": formatHeadline(bugs, "#new-bugs") + formatClassification(bugs) +
+			"\n## All findings\n\n" + formatSweepCounts(bugs) + formatTable(bugs) + "\n",
 	}
 	for file, generated := range pages {
 		old, err := os.ReadFile(file)
@@ -49,14 +50,40 @@ func renderPages(bugs []bug) (map[string]string, error) {
 	return pages, nil
 }
 
-func formatCounts(bugs []bug) string {
-	known := 0
-	for _, b := range bugs {
-		if b.Known != "" {
-			known++
-		}
+func selectBugs(bugs []bug, matches func(bug) bool) []bug {
+	return slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool { return !matches(b) })
+}
+
+func formatHeadline(bugs []bug, link string) string {
+	return fmt.Sprintf("**seedbed has found [%d new bugs](%s) that break a documented guarantee on default Linux. None is confirmed upstream.**\n"+
+		"Another %d findings are listed as hardening; the split is model-labelled. It also reproduces %d known bugs.\n",
+		len(selectBugs(bugs, bug.isCounted)), link, len(selectBugs(bugs, bug.isHardening)), len(selectBugs(bugs, bug.isKnown)))
+}
+
+func formatClassification(bugs []bug) string {
+	var text strings.Builder
+	text.WriteString("\n## New bugs\n\n| project | bug | documented guarantee | trigger |\n|---|---|---|---|\n")
+	for _, b := range selectBugs(bugs, bug.isCounted) {
+		fmt.Fprintf(&text, "| %s | %s | [%s](%s) | %s |\n", b.Project, b.formatLink(), b.Breaks.Guarantee, b.Breaks.Source, b.Breaks.Trigger)
 	}
-	return fmt.Sprintf("%d new and %d known bugs", len(bugs)-known, known)
+	text.WriteString("\n## Hardening\n\n| project | finding | why it is not counted |\n|---|---|---|\n")
+	for _, b := range selectBugs(bugs, bug.isHardening) {
+		fmt.Fprintf(&text, "| %s | %s | %s |\n", b.Project, b.formatLink(), b.Hardening)
+	}
+	return text.String()
+}
+
+// formatSweepCounts says how much of the table a user's sweep could be expected to find.
+func formatSweepCounts(bugs []bug) string {
+	counted, known := selectBugs(bugs, bug.isCounted), selectBugs(bugs, bug.isKnown)
+	swept := selectBugs(counted, func(b bug) bool { return b.FirstFind.Seed > 0 && b.FirstFind.Sweep == "" })
+	specFirst := selectBugs(known, func(b bug) bool { return b.SpecFirst == "yes" })
+	return fmt.Sprintf("A seed of the default sweep is recorded for %d of the %d new bugs. For %d of the %d known bugs, the record shows that the\n"+
+		"spec was written before we knew the cause.\n\n", len(swept), len(counted), len(specFirst), len(known))
+}
+
+func (b bug) formatLink() string {
+	return fmt.Sprintf("[%s](%s)", b.Title, cmp.Or(b.Page, "open/"+b.Name+".md"))
 }
 
 func formatTable(bugs []bug) string {
@@ -70,9 +97,12 @@ func formatTable(bugs []bug) string {
 }
 
 func (b bug) formatCells() []string {
-	title := fmt.Sprintf("[%s](%s) ([plan](../plans/found/%s.json))", b.Title, cmp.Or(b.Page, "open/"+b.Name+".md"), b.Name)
+	title := fmt.Sprintf("%s ([plan](../plans/found/%s.json))", b.formatLink(), b.Name)
 	status := "**new**"
-	if b.Known != "" {
+	if b.isHardening() {
+		status = "hardening"
+	}
+	if b.isKnown() {
 		status = "[known](" + b.Known + ")"
 	} else if b.Related != "" {
 		status += " ([related](" + b.Related + "))"
