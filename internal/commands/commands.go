@@ -28,7 +28,7 @@ func MainWith(campaign, worker RunFunc) {
 		Commands: []cli.Command{
 			{Name: "init", Short: "Write a first cluster spec, or a model with its test.", Run: runInit},
 			{Name: "build", Short: "Compile a Go program for simulated nodes.", Run: runBuild},
-			{Name: "try", Short: "Run a Go program on one simulated node, and report whether it works.", Run: runTry},
+			{Name: "try", Short: "Check that a Go program runs on a node, or that a spec notices sabotage.", Run: runTry},
 			{Name: "test", Short: "Run Go tests on a simulated machine, once per seed.", Run: runTest},
 			{Name: "cache", Short: cache.Summary, Run: cache.Run},
 			{Name: "campaign", Short: "Run a long sweep on many machines.", Run: campaign},
@@ -40,6 +40,14 @@ func MainWith(campaign, worker RunFunc) {
 // OpenSpec reads a cluster spec, compiles its programs, and returns its scenario. The file's name may be followed by @against=REV
 // or @with=MODULE:VERSION.
 func OpenSpec(file string, progress io.Writer) (*harness.Scenario, error) {
+	w, err := readSpec(file)
+	if err != nil {
+		return nil, err
+	}
+	return w.Scenario(context.Background(), progress)
+}
+
+func readSpec(file string) (*world.World, error) {
 	file, revision, _ := strings.Cut(file, "@against=")
 	file, pins, pinned := strings.Cut(file, "@with=")
 	w, err := world.Read(file)
@@ -50,5 +58,5 @@ func OpenSpec(file string, progress io.Writer) (*harness.Scenario, error) {
 		w.With = strings.Split(pins, ",")
 	}
 	w.Against = strings.ReplaceAll(revision, "%40", "@")
-	return w.Scenario(context.Background(), progress)
+	return w, nil
 }

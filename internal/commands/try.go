@@ -28,7 +28,11 @@ const tryHelp = `Compile a main package, run it on one node without faults for 3
 lists the features that cannot run on a node, the packages that are built differently from production, and the system
 calls that failed as unsupported. Arguments after -- go to the program.
 
-Exit codes: 0 the program runs; 1 it exited with an error; 2 it cannot be compiled for nodes.`
+Given a cluster spec, run it without faults, and list the properties that were checked and the parts that were
+exercised. Then sabotage the system in ways that no program survives, such as wiping all disks, and report for each
+whether a property noticed it.
+
+Exit codes: 0 the program or spec runs without faults; 1 it fails; 2 a usage error, or it cannot be compiled for nodes.`
 
 const (
 	tried   = 30 * time.Second
@@ -41,13 +45,20 @@ func runTry(args []string, stdout, stderr io.Writer) (code int, err error) {
 	o := build.Options{Stderr: stderr}
 	t := trial{missing: map[string]int{}}
 	c := &cobra.Command{
-		Use: "try PACKAGE [--tags TAGS] [--ldflags FLAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]", Long: tryHelp,
-		Example: cmdline.Examples("try ./cmd/server", "", "try ./cmd/server -- -id n1 -listen :8080", ""),
+		Use: "try SPEC | PACKAGE [--tags TAGS] [--ldflags FLAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]", Long: tryHelp,
+		Example: cmdline.Examples("try ./cmd/server", "", "try ./cmd/server -- -id n1 -listen :8080", "", "try seedbed.yaml", ""),
 	}
 	c.Flags().StringVar(&o.Tags, "tags", "", tagsUsage)
 	c.Flags().StringVar(&o.Ldflags, "ldflags", "", ldflagsUsage)
 	c.Flags().StringArrayVar(&t.env, "env", nil, envUsage)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if len(args) > 0 && isSpec(args[0]) {
+			if len(args) > 1 || c.Flags().NFlag() > 0 {
+				return fmt.Errorf("%s: try takes a spec alone; set args, env, tags and ldflags in the spec", args[0])
+			}
+			code, err = trySpec(context.Background(), args[0], stdout, stderr)
+			return err
+		}
 		if o.Package, t.args, err = splitPackage(c, args); err == nil {
 			code, err = t.tryPackage(o, stdout)
 		}
@@ -86,7 +97,7 @@ func (t *trial) tryPackage(o build.Options, stdout io.Writer) (code int, err err
 	if !t.state.Runs {
 		fmt.Fprintln(stdout, "standard input was empty; if the program is a Maelstrom node, see docs/tutorials/maelstrom.md")
 	} else if _, err := os.Stat("seedbed.yaml"); err == nil {
-		fmt.Fprintln(stdout, "next: seedbed sweep seedbed.yaml")
+		fmt.Fprintln(stdout, "next: seedbed try seedbed.yaml")
 	} else {
 		fmt.Fprintf(stdout, "next: seedbed init --program %s\n", cmdline.Quote(o.Package))
 	}

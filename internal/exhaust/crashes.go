@@ -79,7 +79,7 @@ const opInterval = 100 * time.Millisecond
 
 // CrashPlan shrinks a seed's plan for [Crashes]: one client issues its operations at even intervals after start.
 func CrashPlan(s *harness.Scenario, drawn nemesis.Plan, ops int, start time.Duration) nemesis.Plan {
-	p := calmPlan(withWrites(s.Space, drawn, ops), ops)
+	p := CalmPlan(withWrites(s.Space, drawn, ops), ops)
 	for i := range p.Ops {
 		p.Ops[i].At, p.Ops[i].Client = start+time.Duration(i+1)*opInterval, 1
 	}

@@ -113,8 +113,8 @@ func mapInParallel[T, R any](ctx context.Context, workers int, items []T, f func
 	return results[:min(int(next.Load()), len(items))]
 }
 
-// calmPlan returns a plan's configuration and its first operations, without faults and with reliable links.
-func calmPlan(p nemesis.Plan, ops int) nemesis.Plan {
+// CalmPlan returns a plan's configuration and its first operations, without faults and with reliable links.
+func CalmPlan(p nemesis.Plan, ops int) nemesis.Plan {
 	calm := nemesis.Plan{
 		Scenario: p.Scenario, Seed: p.Seed, Nodes: p.Nodes, Clients: p.Clients, Duration: p.Duration,
 		Link: p.Link, ClientLink: p.ClientLink, Disk: p.Disk, Settings: p.Settings,

@@ -70,7 +70,7 @@ func Schedules(ctx context.Context, s *harness.Scenario, p nemesis.Plan, b Sched
 // SchedulePlan shrinks a seed's plan for [Schedules]. Its operations are all due at start, spread over the clients, and
 // its syncs take no time, which would otherwise cost a move each.
 func SchedulePlan(s *harness.Scenario, drawn nemesis.Plan, ops int, start time.Duration) nemesis.Plan {
-	p := calmPlan(withWrites(s.Space, drawn, ops), ops)
+	p := CalmPlan(withWrites(s.Space, drawn, ops), ops)
 	p.Duration, p.Disk.SyncMin, p.Disk.SyncMax = start+time.Millisecond, 0, 0
 	for i := range p.Ops {
 		p.Ops[i].At, p.Ops[i].Client = start, 1+i%p.Clients

@@ -90,7 +90,7 @@ func (c *cluster) scheduleReboot(id sim.NodeID) {
 }
 
 func (c *cluster) handleVisible(_ *sim.Step, at model.TopicPartition, b *model.Batch) {
-	c.run.Contents.Add("Kafka records committed", int64(len(b.Records)))
+	c.run.Contents.Add(RecordsCommitted, int64(len(b.Records)))
 	for _, p := range c.pipelines {
 		p.addBatch(at, b, false)
 	}
@@ -104,7 +104,7 @@ func (c *cluster) handleAborted(_ *sim.Step, at model.TopicPartition, b *model.B
 }
 
 func (c *cluster) handleOffset(_ *sim.Step, group string, o model.GroupOffset) {
-	c.run.Contents.Add("Kafka offsets committed", 1)
+	c.run.Contents.Add(OffsetsCommitted, 1)
 	c.trails.noteCommit(group, o)
 	for _, p := range c.pipelines {
 		p.commitOffset(group, o)

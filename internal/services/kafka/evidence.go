@@ -8,6 +8,12 @@ import (
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 )
 
+// Counts in the Contents of a run.
+const (
+	RecordsCommitted = "Kafka records committed"
+	OffsetsCommitted = "Kafka offsets committed"
+)
+
 // The coverage points and counts of a deployment.
 func (d *deployment) isUsed() string { return "a program uses a topic of " + d.name }
 func (d *deployment) movesRecords() string {

@@ -52,6 +52,11 @@ var (
 	storeOperations  = []objectstore.Op{objectstore.PutObject, objectstore.CopyObject, objectstore.CompleteMultipartUpload}
 )
 
+// HasStored reports whether a request has created or replaced an object.
+func HasStored(served objectstore.Served) bool {
+	return served.Response != nil && served.Response.OK() && slices.Contains(storeOperations, served.Request.Op)
+}
+
 // countRequests counts the evidence of a run.
 func (u usage) countRequests(r *service.Run) {
 	sim.On(r.World, func(s *sim.Step, served objectstore.Served) {
@@ -76,7 +81,7 @@ func (u usage) countRequest(r *service.Run, served objectstore.Served) {
 		if len(u.buckets) > 1 && slices.Contains(u.buckets, request.Bucket) {
 			r.Situation(u.servesBucket(request.Bucket))()
 		}
-		if response.OK() && slices.Contains(storeOperations, request.Op) {
+		if HasStored(served) {
 			r.Situation(u.storesObject())()
 		}
 	case served.Effect == 0: // not an injected error
