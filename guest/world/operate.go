@@ -93,6 +93,7 @@ func (w *World) nameOperators(p nemesis.Plan, byID map[sim.NodeID]string) {
 
 // operate carries out the fault, by handing it to an operator.
 func (ro *roster) operate(f Operate, on *nemesis.Scene, id sim.NodeID) {
+	ro.run.Situation(actionPlanned)()
 	a, known := ro.world.Operators[f.Action]
 	if !known || ro.world.findGroup(a.Group) != ro.world.groupOf(id) {
 		on.Moot(f, id, "is not in the action's group")

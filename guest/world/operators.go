@@ -359,6 +359,9 @@ func actionSucceeds(name string) string { return "the action " + name + " succee
 // failedAttempt is the prefix of the counts of an action's failed attempts, which end in their symptom.
 func failedAttempt(name string) string { return "failed " + name + ": " }
 
+// actionPlanned is not reached by the plans of searches, which have no operators.
+const actionPlanned = "a plan has an action"
+
 func actionAttempted(name string) string { return "the action " + name + " is attempted" }
 
 // stateActionEvidence leaves out the actions that faults.without turns off.
@@ -369,7 +372,7 @@ func (w *World) stateActionEvidence() (list []harness.Evidence) {
 		}
 		at := w.describeField("operators." + name)
 		list = append(list, harness.Evidence{
-			Point: actionAttempted(name), Expect: harness.InSomeRuns,
+			Point: actionAttempted(name), Given: actionPlanned, Expect: harness.InSomeRuns,
 			Summary: "the action " + name + " was never attempted", Detail: at + ": no run attempted it",
 		}, harness.Evidence{
 			Point: actionSucceeds(name), Given: actionAttempted(name), Expect: harness.InMostRuns, Causes: failedAttempt(name),

@@ -134,7 +134,8 @@ func (o *outputRules) checkNever(i int, id sim.NodeID, line string) {
 	report := func() { o.reportLine(i, id, line, harness.Diagnosis{Symptom: symptomOf(line)}) }
 	switch {
 	case o.isExcused(o.world.Output[i].Excuse, id):
-		o.never[i].Hold()
+		// A majority is the condition that such a rule checks. A disk error only waives the rule, and so is no evidence.
+		o.never[i].HoldIf(o.world.Output[i].Excuse == "majority")
 	case beginsPanic(line) && int(id) <= len(o.world.Nodes):
 		// If the program is about to end, checkPanic reports this first, with the stack.
 		o.run.World.At(o.run.World.Now().Add(stackDelay), report)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
@@ -94,6 +95,9 @@ func reportEvidence(w io.Writer, s *harness.Scenario, result *harness.Result) {
 			printLine("exercised", fmt.Sprintf("%s (%d×)", e.Point, times))
 		}
 	}
+	if later := listUnreachedPoints(s, result); len(later) > 0 {
+		printLine("left to a sweep", strings.Join(later, "; "))
+	}
 	for _, remark := range tally.Remarks() {
 		if remark.Fails {
 			printLine("missing", remark.Detail)
@@ -101,6 +105,17 @@ func reportEvidence(w io.Writer, s *harness.Scenario, result *harness.Result) {
 			printLine("note", remark.Detail)
 		}
 	}
+}
+
+// listUnreachedPoints returns the evidence that takes a fault, an upgrade or an action. It omits points that follow from other evidence.
+func listUnreachedPoints(s *harness.Scenario, result *harness.Result) (points []string) {
+	for _, e := range s.Evidence {
+		follows := slices.ContainsFunc(s.Evidence, func(other harness.Evidence) bool { return other.Point == e.Given })
+		if e.Given != "" && !follows && result.Coverage.Get(e.Given)+result.Coverage.Get(e.Point) == 0 {
+			points = append(points, e.Point)
+		}
+	}
+	return points
 }
 
 // reportSabotages prints each line as soon as its runs are over.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/cli"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
@@ -78,7 +79,9 @@ func TestCrashesDemandsTheEvidenceOfASweep(t *testing.T) {
 	testtier.Long(t)
 	enterSpec(t, "store", "clients: {port: 80, operations: {get: 'GET /{key}'}}")
 	var out strings.Builder
-	code := cli.Program{Open: OpenSpec}.Run([]string{"crashes", "seedbed.yaml", "--crashes", "1", "--ops", "1"}, &out, &out)
+	registry := harness.NewRegistry()
+	registry.OpenFiles(func(file string) (*harness.Scenario, error) { return OpenSpec(file, &out) })
+	code := cli.Run([]string{"crashes", "seedbed.yaml", "--crashes", "1", "--ops", "1"}, &out, &out, registry)
 	assert.Equal(t, 1, code)
 	assert.Contains(t, out.String(), "complete within these bounds: FAILED: nothing was written")
 }

@@ -186,7 +186,7 @@ func (b *Baseline) adviseOnDurability() string {
 	case b.spec.World.Workload.Program != "":
 		return "add a last step to the workload: after the faults, read back each acknowledged write, and exit with 1 if one is missing"
 	case b.usesKafka():
-		return "add a pipeline; if its effects are log lines, list the store at each start and set to.recovered"
+		return "add a pipeline whose IDs are never reused; if its effects are log lines, list the store at each start and set to.recovered"
 	}
 	return "add clients that write and read, or a workload that reads back its writes after the faults"
 }

@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"math/rand/v2"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -40,7 +41,8 @@ func runOutbox(ctx context.Context) error {
 }
 
 func acceptOrder(ctx context.Context, client *kgo.Client, tx *bolt.Tx) error {
-	order := fmt.Sprint("order-", tx.Bucket(journal).Sequence()+1)
+	// A store that loses orders reuses their numbers. The suffix keeps a new order from standing in for a lost one.
+	order := fmt.Sprintf("order-%d-%08x", tx.Bucket(journal).Sequence()+1, rand.Uint32())
 	if *dualWrite {
 		tx.OnCommit(func() { client.Produce(ctx, kgo.KeyStringRecord(order, order), nil) })
 	} else if err := appendValue(tx.Bucket(outbox), order); err != nil {
