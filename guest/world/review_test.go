@@ -170,7 +170,7 @@ func TestOperationsThatCheckNothingAreReported(t *testing.T) {
 		"    put: PUT /{key}\n    cas: GET /no/{key}/{old}": {"no cas succeeded"},
 	} {
 		w := mustReadText(t, clients+operations)
-		assert.Equal(t, want, summaries(sweepSeeds(t, scenarioOfServers(w, serve(store{}, 1, nil)), 1)), operations)
+		assert.Equal(t, want, summaries(sweepSeeds(t, scenarioOfServers(w, serve(store{}, 1, nil)), 2)), operations)
 	}
 	w := mustReadText(t, clients+"    put: PUT /{key}\n    get: GET /{key}")
 	flaky := serve(store{}, 7, func(int, string) (int, string) { return http.StatusBadGateway, "" })
