@@ -259,10 +259,38 @@ func (x *crashSearch) tryState(ctx context.Context, c *crashState) crashTrial {
 	if cut.result.Verdict == checkers.Invalid || !cut.replayed {
 		return cut
 	}
-	last := crashPoint{node: c.node, at: x.plan.Duration - downtime}
-	whole := x.runCrashes(withFaults(x.plan, last.buildFault(control.LoseAll())), c, nil)
+	whole := x.tryWholeWorkload(c, 0)
+	if stall := x.measureStall(c, &whole.result); stall > 0 && whole.replayed {
+		if longer := x.tryWholeWorkload(c, stall); longer.replayed {
+			whole = longer
+		}
+	}
 	whole.recovery = cut.recovery
 	return whole
+}
+
+// tryWholeWorkload ends the fault phase, which is longer by extra, with a power failure.
+func (x *crashSearch) tryWholeWorkload(c *crashState, extra time.Duration) crashTrial {
+	p := x.plan
+	p.Duration += extra
+	last := crashPoint{node: c.node, at: p.Duration - downtime}
+	return x.runCrashes(withFaults(p, last.buildFault(control.LoseAll())), c, nil)
+}
+
+// measureStall returns how long a crash has blocked a client in a passing run, if that kept the rest of the workload from preceding the
+// last power failure. A real server that dies after it has received a request leaves its client waiting for a timeout.
+func (x *crashSearch) measureStall(c *crashState, r *harness.Result) (stall time.Duration) {
+	if x.scenario.Digest == "" || r.Verdict != checkers.Valid || c.ops == len(x.plan.Ops) {
+		return 0
+	}
+	const catchUp = 500 * time.Millisecond
+	crashed := x.origin.Add(c.at)
+	for _, op := range r.History {
+		if op.Invoked <= crashed && op.Ended >= x.origin.Add(x.plan.Duration-catchUp) {
+			stall = max(stall, op.Ended.Sub(crashed))
+		}
+	}
+	return stall
 }
 
 func (x *crashSearch) tryCutWorkload(ctx context.Context, c *crashState) crashTrial {
