@@ -13,8 +13,12 @@ import (
 
 // An Assertion is one that some run must come to, and that a program makes by package assert or the Antithesis SDK.
 type Assertion struct {
-	Kind    string // Always, Sometimes or Reachable
+	Kind    string // Always, Sometimes or Reachable; in Program.Tripwires, Unreachable or AlwaysOrUnreachable
 	Message string
+}
+
+func (a Assertion) mustBeReached() bool {
+	return a.Kind != "Unreachable" && a.Kind != "AlwaysOrUnreachable"
 }
 
 const (
@@ -50,7 +54,7 @@ func (p *preparation) findAssertions(file string) (found, own []Assertion, err e
 			if !slices.Contains(found, c.Assertion) {
 				found = append(found, c.Assertion)
 			}
-			if l.Dir == p.dirOfTests && !slices.Contains(own, c.Assertion) {
+			if l.Dir == p.dirOfTests && c.mustBeReached() && !slices.Contains(own, c.Assertion) {
 				own = append(own, c.Assertion)
 			}
 		}

@@ -48,6 +48,7 @@ type Program struct {
 
 	Assertions    []Assertion // that some run must come to
 	OwnAssertions []Assertion // those of them in the package itself, or in its tests
+	Tripwires     []Assertion // that no run needs to reach
 	Deviations    []Obstacle  // packages that are built otherwise than in production
 
 	Modules []provenance.Module // of its packages
@@ -97,9 +98,11 @@ func (p *preparation) build(ctx context.Context, file string) (_ *Program, err e
 	if err != nil {
 		return nil, err
 	}
+	tripwires := slices.DeleteFunc(slices.Clone(assertions), Assertion.mustBeReached)
+	assertions = slices.DeleteFunc(assertions, func(a Assertion) bool { return !a.mustBeReached() })
 	return &Program{
 		File: file, Package: p.main.ImportPath, Module: p.main.modulePath(), Release: p.release, Took: time.Since(p.start),
-		Assertions: assertions, OwnAssertions: own, Deviations: p.listDeviations(), Modules: p.listModules(),
+		Assertions: assertions, OwnAssertions: own, Tripwires: tripwires, Deviations: p.listDeviations(), Modules: p.listModules(),
 	}, nil
 }
 

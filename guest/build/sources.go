@@ -53,7 +53,7 @@ func newSources(packages []*listed) *sources {
 	return s
 }
 
-// assertionCalls lists the assertions of a package that some run must reach, if their messages are constant.
+// assertionCalls lists the assertions of a package whose messages are constant.
 func (s *sources) assertionCalls(l *listed) (calls []assertionCall) {
 	p := s.check(l)
 	for _, c := range p.candidates {
@@ -178,10 +178,10 @@ func asCandidate(call *ast.CallExpr) (c candidate, ok bool) {
 	}
 	name := lastName(c.function)
 	switch {
-	case name == nil || len(call.Args) < 2 || name.Name == "AlwaysOrUnreachable":
+	case name == nil || len(call.Args) < 2:
 		return c, false
-	case name.Name == "Reachable":
-		c.kind = "Reachable"
+	case name.Name == "Reachable", name.Name == "Unreachable", name.Name == "AlwaysOrUnreachable":
+		c.kind = name.Name
 	case strings.HasPrefix(name.Name, "Always"):
 		c.kind = "Always"
 	case strings.HasPrefix(name.Name, "Sometimes"):

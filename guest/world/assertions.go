@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
@@ -75,6 +76,18 @@ func propertyName(checks *checkers.Set, kind, message string) *checkers.Property
 		return checks.Sometimes(message)
 	}
 	return checks.Always(message)
+}
+
+// listAssertedTripwires returns the properties of the assertions that a correct program need not reach.
+func listAssertedTripwires(programs map[programKey]*openedProgram) (properties []string) {
+	checks := checkers.NewSet(nil)
+	for _, program := range programs {
+		for _, a := range program.tripwires {
+			properties = append(properties, propertyName(checks, a.Kind, a.Message).String())
+		}
+	}
+	slices.Sort(properties)
+	return slices.Compact(properties)
 }
 
 // expectAssertions has a sweep tell of assertions that no run comes to.

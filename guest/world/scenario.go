@@ -83,6 +83,7 @@ func (w *World) Scenario(ctx context.Context, progress io.Writer) (*harness.Scen
 	if w.Workload.History != "" {
 		s.Judge = w.checkHistory
 	}
+	s.Tripwires = append(s.Tripwires, listAssertedTripwires(inputs.opened)...)
 	w.extendWithServices(s)
 	w.addPreemption(s)
 	if w.Filesystem == posixRules {
@@ -144,7 +145,7 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 	if err := w.checkProgramPath(field, o.Dir, o.Package); err != nil {
 		return nil, err
 	}
-	var known []build.Assertion
+	var known, tripwires []build.Assertion
 	file := joinPath(o.Dir, o.Package)
 	if !isCompiled(o.Package) {
 		built, err := build.Build(ctx, o)
@@ -152,6 +153,7 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 			return nil, err
 		}
 		file, known = built.File, built.Assertions
+		tripwires = built.Tripwires
 		inputs.noteProgram(built)
 	}
 	checksum, err := inputs.addFile(file)
@@ -169,7 +171,9 @@ func (w *World) buildProgram(ctx context.Context, field string, o build.Options,
 	if o.Counters != nil {
 		opened.Cover(o.Counters)
 	}
-	inputs.opened[key] = &openedProgram{Program: opened, assertions: known, checksum: checksum, field: field, sdks: assertions.CountSDKs(opened)}
+	inputs.opened[key] = &openedProgram{
+		Program: opened, assertions: known, tripwires: tripwires, checksum: checksum, field: field, sdks: assertions.CountSDKs(opened),
+	}
 	return inputs.opened[key], nil
 }
 

@@ -36,6 +36,7 @@ const (
 type openedProgram struct {
 	*guest.Program
 	assertions []build.Assertion
+	tripwires  []build.Assertion
 	field      string // of the spec that names it first
 	sdks       int    // see assertions.CountSDKs
 	checksum   uint32 // of its file
