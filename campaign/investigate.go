@@ -49,7 +49,7 @@ func (b *casebook) investigateEntry(ctx context.Context, e *Entry) error {
 	return b.announceEntry(ctx, e)
 }
 
-// markFixed records that neither the plan nor the seeds of an entry fail with this version. Its files stay.
+// markFixed records that an entry no longer fails with this version: see reproduceEntry. Its files stay.
 func (b *casebook) markFixed(ctx context.Context, id, version string) error {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()

@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/results"
+	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
 // reproduction is a finding that has failed again.
@@ -30,8 +31,8 @@ type reproduction struct {
 const maxAboutBytes = 1000
 
 // reproduceEntry runs an entry's plan, which may be nil, and then its last and first seeds, until one fails as the entry did.
-// It returns nil if all ran and none did. It uses the commands that people would type, so that a run that hangs or takes
-// all memory ends only their process.
+// If none does, it verifies the fix, and returns nil if that holds. It uses the commands that people would type, so that a run
+// that hangs or takes all memory ends only their process.
 func reproduceEntry(ctx context.Context, e *Entry, plan []byte) (*reproduction, error) {
 	dir, err := os.MkdirTemp("", "seedbed")
 	if err != nil {
@@ -47,8 +48,12 @@ func reproduceEntry(ctx context.Context, e *Entry, plan []byte) (*reproduction, 
 		}
 	}
 	for _, seed := range slices.Compact([]uint64{e.Last, e.First}) {
-		if plan, err = w.runSelf(ctx, "plan", e.Scenario, "--seed", strconv.FormatUint(seed, 10), "--json"); err == nil {
-			signature, err = w.replayPlan(ctx, plan, e.Signature)
+		drawn, err := w.runSelf(ctx, "plan", e.Scenario, "--seed", strconv.FormatUint(seed, 10), "--json")
+		if err == nil {
+			signature, err = w.replayPlan(ctx, drawn, e.Signature)
+		}
+		if plan == nil {
+			plan = drawn
 		}
 		if signature != "" {
 			w.shrinkPlan(ctx)
@@ -56,7 +61,63 @@ func reproduceEntry(ctx context.Context, e *Entry, plan []byte) (*reproduction, 
 		}
 		inconclusive = cmp.Or(inconclusive, err)
 	}
-	return nil, inconclusive
+	if inconclusive != nil {
+		return nil, inconclusive
+	}
+	return w.verifyFix(ctx, e, plan)
+}
+
+// verifyFix searches for the failure of an entry whose plan passes. It does not demand a significant drop in the plan's rate of failure:
+// nobody can measure that rate afterwards, so the entry of a rare failure would stay open for ever.
+func (w workbench) verifyFix(ctx context.Context, e *Entry, saved []byte) (*reproduction, error) {
+	plan, err := nemesis.ReadPlan(planFile, saved)
+	if err != nil {
+		return nil, err
+	}
+	if plan.Baseline.Property == "" {
+		plan.Baseline = parseSignature(e.Signature)
+	}
+	if plan.Baseline.Property == "" { // the run was undecided, and now has a verdict
+		return nil, nil
+	}
+	if saved, err = plan.JSON(); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(w.path(planFile), saved, 0o666); err != nil {
+		return nil, err
+	}
+	out, err := w.runSelf(ctx, "verify", w.path(planFile), "--save", w.path("moved.json"), "--workers", "1", "--json")
+	if err != nil {
+		return nil, err
+	}
+	var verified struct {
+		Clean         bool
+		Reason, Saved string
+	}
+	if err := json.Unmarshal(out, &verified); err != nil {
+		return nil, fmt.Errorf("verify --json: %w", err)
+	}
+	switch {
+	case verified.Clean:
+		return nil, nil
+	case verified.Saved == "":
+		return nil, fmt.Errorf("its plan passes, but that shows no fix: %s", verified.Reason)
+	}
+	if err := os.Rename(verified.Saved, w.path(planFile)); err != nil {
+		return nil, err
+	}
+	w.shrinkPlan(ctx)
+	return w.recordRun(ctx, e.Signature)
+}
+
+// parseSignature returns the failure of a stored signature, or the zero Baseline for that of an undecided run.
+func parseSignature(signature string) nemesis.Baseline {
+	quantifier, rest, _ := strings.Cut(signature, " ")
+	name, err := strconv.QuotedPrefix(rest)
+	if err != nil {
+		return nemesis.Baseline{}
+	}
+	return nemesis.Baseline{Property: quantifier + " " + name, Symptom: strings.TrimPrefix(rest[len(name):], ": ")}
 }
 
 // workbench is a temporary directory with the files of one finding. Commands do not run in it, but in the campaign's
@@ -139,8 +200,8 @@ func (w workbench) runSelf(ctx context.Context, args ...string) ([]byte, error) 
 	c := exec.CommandContext(ctx, me, args...)
 	c.Stderr = &stderr
 	out, err := c.Output()
-	const violated, nondeterministic = 1, 3
-	if code := c.ProcessState.ExitCode(); err == nil || code == violated || code == nondeterministic {
+	const violated, nondeterministic, cannotTell = 1, 3, 4
+	if code := c.ProcessState.ExitCode(); err == nil || code == violated || code == nondeterministic || code == cannotTell {
 		return out, nil
 	}
 	const mostLines = 4 // warnings about the plan may precede the error, and a stack trace may follow it

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
 )
@@ -30,10 +31,18 @@ func (a *app) runCorpus(args []string, dir string, asJSON bool) error {
 			return err
 		}
 	}
+	onceFailed := 0
 	for _, r := range runners {
 		if err := r.run(); err != nil {
 			return err
 		}
+		if r.result.Verdict == checkers.Valid && r.plan.Baseline.Property != "" {
+			onceFailed++
+		}
+	}
+	if onceFailed > 0 {
+		fmt.Fprintf(a.stderr, "%s: warning: %s that once failed passed under one schedule, which does not show a fix; use: %s verify FILE\n",
+			a.name, plural(onceFailed, "plan"), a.again)
 	}
 	if asJSON {
 		j := corpusJSON{Expected: a.code == exitExpected, Plans: []corpusRunJSON{}}

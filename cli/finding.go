@@ -92,6 +92,10 @@ func readPlan(file string) (nemesis.Plan, *finding, error) {
 		return nemesis.Plan{}, nil, fmt.Errorf("%s: rate: %d of %d schedules with a jitter of %v is impossible; remove the field",
 			file, r.Failed, r.Schedules, r.Jitter)
 	}
+	if r := f.Rate; r != nil && (r.SearchFailed < 0 || r.SearchFailed > r.SearchRuns) {
+		return nemesis.Plan{}, nil, fmt.Errorf("%s: rate.search_failed: %d of %d runs is impossible; remove the field",
+			file, r.SearchFailed, r.SearchRuns)
+	}
 	plan := f.plan
 	plan.Baseline = f.baseline()
 	return plan, &f, nil
@@ -105,6 +109,7 @@ func (f *finding) baseline() nemesis.Baseline {
 	b := nemesis.Baseline{Digest: f.Digest, Property: f.Property, Symptom: f.Symptom}
 	if f.Rate != nil {
 		b.Failed, b.Schedules, b.Jitter = f.Rate.Failed, f.Rate.Schedules, f.Rate.Jitter
+		b.SearchFailed, b.SearchRuns = f.Rate.SearchFailed, f.Rate.SearchRuns
 	}
 	return b
 }

@@ -107,6 +107,7 @@ func (s *shrinker) run() error {
 		return err
 	}
 	s.baseline = plan.Baseline
+	s.warnIfFragile(s.out, plan.Baseline)
 	data, err := plan.JSON()
 	if err != nil {
 		return err

@@ -2,11 +2,13 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/collect"
 	"github.com/seedbed-sim/seedbed/internal/schedule"
 	"github.com/seedbed-sim/seedbed/internal/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -28,12 +31,16 @@ func (a *app) verifyCommand() *cobra.Command {
 and symptom) occurs now with how often it did. Any edit changes a real program's schedule, so one passing replay proves
 little. Each schedule has another root seed, and every second one also shifts the faults in time.
 
+If all pass, the edit may only have moved the bug. So verify then runs variants of the plan, whose faults wait for other
+syncs, events and times, and fresh seeds with the same kinds of faults. For a finding of crashes or explore it repeats the
+search. "Fixed" also needs evidence that the property was checked, and that the plan's faults took effect.
+
 The earlier rate is in the file: shrink measures it, and --record adds it. Record it before you fix the bug. If the plan's
 own schedule no longer fails, --record also replaces it by one that does. If the file names no failure, the first one that
 occurs is verified. Other failures are listed separately.
 
-Exit codes: 0 fixed, with at least 95% confidence, or saved as requested; 1 the failure or another one occurs; 2 a usage
-or I/O error; 3 the failure is not deterministic; 4 no failure occurs, but the earlier rate is unknown or too low to tell;
+Exit codes: 0 fixed, or saved as requested; 1 the property is violated, or the plan has another failure; 2 a usage or I/O
+error; 3 the failure is not deterministic; 4 cannot tell: evidence is missing, or the earlier rate is unknown or too low;
 130 interrupted before any failure.`,
 		Example: a.examples(
 			"verify findings/some-finding.json --record", "before the fix: measure the rate",
@@ -130,16 +137,16 @@ func (v *verifier) open(scenario string) (err error) {
 func (v *verifier) run(o verify.Options) (err error) {
 	ctx, stop := interruptContext()
 	defer stop()
-	o.Watchdog, o.Progress = harness.ExitWatchdog(v.stderr), v.countRuns("schedules", 1+o.Schedules)
-	if v.report, err = verify.Run(ctx, v.scenario, v.plan, o); err != nil {
+	o.Watchdog, o.Progress = harness.ExitWatchdog(v.stderr), v.countRuns("runs", 0)
+	if v.report, err = verify.Check(ctx, v.scenario, v.plan, o); err != nil {
 		return err
 	}
 	v.interrupted = ctx.Err() != nil
 	v.warnOfMissedEvents(v.report.Missed)
 	switch r := v.report; {
 	case r.Example != nil && (v.record || v.out != "") && !v.interrupted:
-		return v.save()
-	case r.Example != nil || len(r.Others) > 0:
+		return v.save(ctx, o)
+	case r.Example != nil || slices.ContainsFunc(r.Others, v.concernsPlan):
 		v.escalate(exitViolated)
 	case v.interrupted:
 		v.escalate(exitInterrupted)
@@ -149,20 +156,35 @@ func (v *verifier) run(o verify.Options) (err error) {
 	return nil
 }
 
-// countRuns returns a function that reports the progress of slow work now and then.
+// concernsPlan is false for an unrelated bug that only a fresh seed has met.
+func (v *verifier) concernsPlan(o verify.Other) bool {
+	return o.Method != verify.FreshSeeds || o.First.Property == v.report.Now.Property
+}
+
+// warnIfFragile follows the saving of a plan that may become a regression test.
+func (r *runner) warnIfFragile(file string, b nemesis.Baseline) {
+	if text := verify.DescribeFragility(b, verify.RegressionSchedules(r.scenario, b)); text != "" {
+		fmt.Fprintf(r.stderr, "%s: warning: %s: %s\n", r.name, file, text)
+	}
+}
+
+// countRuns returns a function that reports the progress of slow work now and then. total is 0 if it is unknown.
 func (a *app) countRuns(noun string, total int) func(runs int) {
+	if total > 0 {
+		noun = fmt.Sprintf("of %d %s", total, noun)
+	}
 	start := time.Now()
 	last := start
 	return func(runs int) {
 		if now := time.Now(); now.Sub(last) >= lineEvery {
 			last = now
-			fmt.Fprintf(a.stderr, "%s: %d of %d %s\n", now.Sub(start).Round(time.Second), runs, total, noun)
+			fmt.Fprintf(a.stderr, "%s: %d %s\n", now.Sub(start).Round(time.Second), runs, noun)
 		}
 	}
 }
 
 // save writes a failing schedule with its baseline, once a replay has confirmed it.
-func (v *verifier) save() error {
+func (v *verifier) save(ctx context.Context, o verify.Options) error {
 	failure, err := v.scenario.Confirm(v.report.Example)
 	if err != nil {
 		return err
@@ -172,11 +194,15 @@ func (v *verifier) save() error {
 		v.escalate(exitNondeterministic)
 		return nil
 	}
-	flag, file, encode := "save", v.out, v.report.Plan().JSON
+	plan, err := v.report.Plan(ctx, v.scenario, o)
+	if err != nil {
+		return err
+	}
+	flag, file, encode := "save", v.out, plan.JSON
 	if v.record {
 		flag, file = "record", v.file
 		if v.finding != nil {
-			encode = v.renewFinding(failure).encode
+			encode = v.renewFinding(failure, plan.Baseline).encode
 		}
 	}
 	data, err := encode()
@@ -184,13 +210,14 @@ func (v *verifier) save() error {
 		return err
 	}
 	v.saved = file
+	v.warnIfFragile(file, plan.Baseline)
 	return writeFile(flag, file, func(w io.Writer) error { _, err := w.Write(data); return err })
 }
 
 // renewFinding returns the finding with this build's rate. If the run is no longer the same, the sweep's counts and trace do not
 // describe it, and are dropped.
-func (v *verifier) renewFinding(failure *harness.Failure) *finding {
-	f, now := v.finding, v.report.Now
+func (v *verifier) renewFinding(failure *harness.Failure, now nemesis.Baseline) *finding {
+	f := v.finding
 	if run := failure.Again; f.Hash != hashText(run.Hash) || f.Scenario != run.Scenario {
 		run.Plan.Baseline = nemesis.Baseline{}
 		f = v.newFinding(&run, "")
@@ -216,8 +243,18 @@ func (v *verifier) print() {
 		own = "fails"
 	}
 	line("now", "%s; the plan's own schedule %s", rateText(r.Now), own)
+	if len(r.Searches) > 0 {
+		line("searched", "%s", collect.Join(r.Searches, ", ", func(s verify.Search) string {
+			return fmt.Sprintf("%d of %d %s", s.Failed, s.Runs, s.Method)
+		}))
+	}
 	for _, o := range r.Others {
-		line("other", "%s: %s", plural(o.Runs, "schedule"), o.First.Signature())
+		line("other", "%d of the %s: %s", o.Runs, o.Method, o.First.Signature())
+	}
+	for _, gap := range r.Gaps {
+		if gap != r.Reason() {
+			line("gap", "%s", gap)
+		}
 	}
 	if v.interrupted {
 		line("stopped", "by an interrupt")
@@ -232,7 +269,7 @@ func (v *verifier) print() {
 	case r.Example == nil && len(r.Others) > 0:
 		line("next", "add --match REGEXP --save FILE to keep a schedule with another failure")
 	}
-	fmt.Fprintf(v.stdout, "%s: %s\n", r.Verdict(), r.Reason())
+	fmt.Fprintf(v.stdout, "%s: %s\n", r.Verdict(), harness.Printable(r.Reason()))
 }
 
 // rateText is "12 of 50 schedules (24%), build 0a1b2c3d4e5f".
@@ -240,6 +277,9 @@ func rateText(b nemesis.Baseline) string {
 	text := "rate unknown"
 	if b.Schedules > 0 {
 		text = fmt.Sprintf("%d of %s (%.3g%%)", b.Failed, plural(b.Schedules, "schedule"), 100*float64(b.Failed)/float64(b.Schedules))
+	}
+	if b.SearchRuns > 0 {
+		text += fmt.Sprintf(", %d of %d variants and fresh seeds", b.SearchFailed, b.SearchRuns)
 	}
 	if b.Digest != "" {
 		text += ", build " + b.Digest
@@ -260,9 +300,11 @@ func (r *runner) suggestVerify() {
 
 // rateJSON is how often a failure occurs under other schedules than its own.
 type rateJSON struct {
-	Failed    int           `json:"failed"`
-	Schedules int           `json:"schedules"`
-	Jitter    time.Duration `json:"jitter_ns"`
+	Failed       int           `json:"failed"`
+	Schedules    int           `json:"schedules"`
+	Jitter       time.Duration `json:"jitter_ns"`
+	SearchFailed int           `json:"search_failed,omitempty"`
+	SearchRuns   int           `json:"search_runs,omitempty"`
 }
 
 // newRateJSON is nil for a rate that was not measured.
@@ -270,7 +312,7 @@ func newRateJSON(b nemesis.Baseline) *rateJSON {
 	if b.Schedules == 0 {
 		return nil
 	}
-	return &rateJSON{b.Failed, b.Schedules, b.Jitter}
+	return &rateJSON{b.Failed, b.Schedules, b.Jitter, b.SearchFailed, b.SearchRuns}
 }
 
 type verifyJSON struct {
@@ -279,7 +321,7 @@ type verifyJSON struct {
 	Symptom      string             `json:"symptom,omitempty"`
 	Verdict      verify.Verdict     `json:"verdict"`
 	Reason       string             `json:"reason"`
-	Confidence   float64            `json:"confidence"` // that it is fixed
+	Confidence   float64            `json:"confidence"` // that the rate has dropped
 	Before       *rateJSON          `json:"before"`     // null if unknown
 	Now          *rateJSON          `json:"now"`
 	DigestBefore string             `json:"digest_before,omitempty"`
@@ -287,15 +329,19 @@ type verifyJSON struct {
 	OwnFails     bool               `json:"own_schedule_fails"`
 	Example      *resultJSON        `json:"example,omitempty"`
 	Others       []otherFailureJSON `json:"others"`
+	Searches     []verify.Search    `json:"searches,omitempty"`
+	Gaps         []string           `json:"gaps,omitempty"`
+	Clean        bool               `json:"clean"` // at most the comparison of rates keeps it from being fixed
 	Saved        string             `json:"saved,omitempty"`
 	Interrupted  bool               `json:"interrupted"`
 }
 
 type otherFailureJSON struct {
-	Signature string `json:"signature"`
-	Schedules int    `json:"schedules"`
-	Seed      string `json:"seed"` // the root seed of the first
-	Detail    string `json:"detail"`
+	Signature string        `json:"signature"`
+	Schedules int           `json:"schedules"`
+	Seed      string        `json:"seed"` // the root seed of the first
+	Detail    string        `json:"detail"`
+	Method    verify.Method `json:"method"`
 }
 
 func (v *verifier) json() verifyJSON {
@@ -304,13 +350,14 @@ func (v *verifier) json() verifyJSON {
 		Scenario: v.scenario.Name, Property: r.Now.Property, Symptom: r.Now.Symptom, Verdict: r.Verdict(), Reason: r.Reason(),
 		Confidence: r.Confidence(), Before: newRateJSON(r.Before), Now: newRateJSON(r.Now), DigestBefore: r.Before.Digest,
 		Digest: r.Now.Digest, OwnFails: r.OwnFails, Others: []otherFailureJSON{}, Saved: v.saved, Interrupted: v.interrupted,
+		Searches: r.Searches, Gaps: r.Gaps, Clean: r.IsClean(),
 	}
 	if r.Example != nil {
 		example := newResultJSON(r.Example)
 		j.Example = &example
 	}
 	for _, o := range r.Others {
-		j.Others = append(j.Others, otherFailureJSON{o.First.Signature(), o.Runs, strconv.FormatUint(o.First.Seed, 10), o.First.Detail})
+		j.Others = append(j.Others, otherFailureJSON{o.First.Signature(), o.Runs, strconv.FormatUint(o.First.Seed, 10), o.First.Detail, o.Method})
 	}
 	return j
 }

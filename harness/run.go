@@ -43,7 +43,8 @@ type Run struct {
 	panicked  *sim.Violation    // in Build or Judge
 	watch     *Watch            // may be nil
 	diagnosis Diagnosis         // of the violation
-	err       error             // see Abort
+	waived    []Waiver
+	err       error // see Abort
 }
 
 // Options are how a run is run. None changes its steps.
@@ -57,6 +58,8 @@ type Options struct {
 	Started func(w *sim.World)
 	// Watchdog, if not nil, ends the process, or does what it was made for, if the run hangs.
 	Watchdog *Watchdog
+	// Injected, if not nil, is told of each fault that takes effect: see nemesis.Stage.
+	Injected func(nemesis.Event)
 
 	switchLog *preempt.Log
 	over      func(r *Run) // if not nil, it is told of the run after its last step
@@ -93,6 +96,7 @@ type Result struct {
 	Err error
 	// Missed lists the plan's named events that triggered no fault, so that the pass may be vacuous. Only complete, valid runs have any.
 	Missed []nemesis.MissedEvent
+	Waived []Waiver // see Run.Waive
 
 	maxSteps  uint64        // as in Options
 	setupTime time.Duration // see Run.SetupTime
@@ -144,7 +148,7 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 	r.watch.enterPhase(building)
 	if r.catchPanic(s.Build) {
 		own := r.Plan // a branch that is taken during the setup adds to r.Plan
-		r.afterSetup(func() { r.applyFaults(own) })
+		r.afterSetup(func() { r.applyFaults(own, o.Injected) })
 		stopped = r.runAndCheck(o.UntilStep)
 		if o.over != nil {
 			o.over(r)
@@ -341,7 +345,7 @@ func (r *Run) buildResult(stopped bool) Result {
 		Scenario: r.Scenario.Name, Seed: r.Plan.Seed, Plan: r.Plan,
 		Steps: w.Steps(), Virtual: w.Now(), Hash: w.Hash(), DeepHash: w.DeepHash(),
 		Contents: r.Contents, Coverage: r.collectCoverage(), Checks: r.Checks, History: w.History(), Stopped: stopped,
-		setupTime: r.setup.took,
+		setupTime: r.setup.took, Waived: r.waived,
 	}
 	verdict := r.Checks.Result()
 	res.Verdict, res.Property, res.Detail = verdict.Verdict, verdict.Property, verdict.Detail

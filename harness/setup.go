@@ -53,7 +53,7 @@ func (r *Run) afterSetup(f func()) {
 }
 
 // applyFaults schedules the plan's faults, counting from the end of the setup.
-func (r *Run) applyFaults(p nemesis.Plan) {
+func (r *Run) applyFaults(p nemesis.Plan, injected func(nemesis.Event)) {
 	if by := r.setup.took; by > 0 {
 		p.Duration += by
 		p.Faults = delayFaults(p.Faults, by)
@@ -62,6 +62,7 @@ func (r *Run) applyFaults(p nemesis.Plan) {
 		}
 	}
 	stage := nemesis.Stage{World: r.World, Net: r.Net, Disk: r.Disk, Roles: &r.roles, Events: &r.events, Operator: r.Operator}
+	stage.Injected = injected
 	stage.Branched = func() bool { return r.branched }
 	if len(r.Scenario.Space.Groups) > 0 {
 		stage.Exempts = r.Scenario.Space.Exempts

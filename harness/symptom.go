@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
@@ -21,6 +22,16 @@ type Diagnosis struct {
 func (r *Run) Diagnose(d Diagnosis) {
 	if r.World.Violation() == nil {
 		r.diagnosis = d
+	}
+}
+
+// Waiver is a violation that a scenario was configured to overlook.
+type Waiver struct{ Property, Symptom string }
+
+// Waive records a violation that the scenario overlooks whatever the faults, so that the run is not taken for a sign of its fix.
+func (r *Run) Waive(p *checkers.Property, d Diagnosis) {
+	if w := (Waiver{p.String(), Printable(d.Symptom)}); !slices.Contains(r.waived, w) {
+		r.waived = append(r.waived, w)
 	}
 }
 

@@ -44,6 +44,8 @@ type Stage struct {
 	Branched func() bool
 	// Events gets the events other than facts that faults may wait for. Nil: there are none.
 	Events *Events
+	// Injected, unless nil, gets each fault of the plan that is injected, or that finds its node taken down by another fault.
+	Injected func(planned Event)
 }
 
 // Operator carries out a fault as Kind.Strike does, for a kind without a window.
@@ -97,7 +99,7 @@ func (on *Scene) scheduleFaults(faults []Event, applies func() bool) {
 			case e.waits():
 				on.await(e, applies)
 			default:
-				heals[i] = on.aim(e, sim.Nobody, min(e.Until, on.plan.Duration))
+				heals[i] = on.inject(e, e, sim.Nobody, min(e.Until, on.plan.Duration))
 			}
 		})
 	}
@@ -108,10 +110,21 @@ type Scene struct {
 	Stage
 	plan    *Plan
 	steps   int                 // that faults have made, or would have as parts of others
+	hits    int                 // steps that were not moot, and faults that found their node down
 	nodes   []nodeState         // by NodeID
 	part    bool                // what happens is part of a fault of all nodes, which has made its step
 	awaited map[string]*awaited // by the name of a fact
 	cause   *triggered          // of the fault that is being injected, until it has made its step
+}
+
+// inject is aim for e, which is the planned event with its trigger resolved. It tells Injected if the fault took effect.
+func (on *Scene) inject(planned, e Event, near sim.NodeID, until time.Duration) (heal func()) {
+	before := on.hits
+	heal = on.aim(e, near, until)
+	if on.Injected != nil && on.hits > before {
+		on.Injected(planned)
+	}
+	return heal
 }
 
 // aim has an event's fault strike whom it is aimed at. If there is nobody, or the node is down, the fault is moot. Faults
@@ -144,6 +157,7 @@ func (on *Scene) aim(e Event, near sim.NodeID, until time.Duration) (heal func()
 
 func (on *Scene) try(f Fault, id sim.NodeID, until time.Duration) (heal func()) {
 	if !kindOf(f).StrikesDown && !on.World.Up(id) {
+		on.hits++
 		on.Moot(f, id, "is down")
 		return nil
 	}
@@ -217,7 +231,7 @@ func (on *Scene) await(e Event, applies func() bool) {
 		}
 		struck = true
 		until := min(now+end-e.At, on.plan.Duration)
-		if heal := on.aim(e, id, until); heal != nil && e.Until != Forever {
+		if heal := on.inject(e, e, id, until); heal != nil && e.Until != Forever {
 			on.World.At(clock.Time(until), heal)
 		}
 		return true
@@ -325,6 +339,7 @@ func (on *Scene) healed(f Fault) { on.step(Healed{f}) }
 
 func (on *Scene) step(of fmt.Stringer) {
 	on.steps++
+	on.hits++
 	if !on.part {
 		on.World.Fault(of)
 	}

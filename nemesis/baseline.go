@@ -16,6 +16,9 @@ type Baseline struct {
 	// Schedules is 0 if the rate was not measured.
 	Failed, Schedules int
 	Jitter            time.Duration // the most by which those schedules changed the time between two faults
+	// SearchFailed of SearchRuns variants of the plan and fresh seeds, half of each, had the failure. They are measured only if too few
+	// schedules had it for a comparison.
+	SearchFailed, SearchRuns int
 }
 
 // String is the failure and its rate.
@@ -42,5 +45,7 @@ func (b *Baseline) fields(c *Codec) {
 		c.maybe("schedules", b.Schedules != 0, func() { integer(c, &b.Schedules, 1, math.MaxInt32) })
 		c.maybe("failed", b.Schedules != 0 || b.Failed != 0, func() { integer(c, &b.Failed, 0, b.Schedules) })
 		c.maybe("jitter", b.Jitter != 0, func() { c.duration(&b.Jitter) })
+		c.maybe("search_runs", b.SearchRuns != 0, func() { integer(c, &b.SearchRuns, 1, math.MaxInt32) })
+		c.maybe("search_failed", b.SearchRuns != 0 || b.SearchFailed != 0, func() { integer(c, &b.SearchFailed, 0, b.SearchRuns) })
 	})
 }

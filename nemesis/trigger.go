@@ -114,14 +114,14 @@ func (on *Scene) awaitEvent(index int, e Event, applies func() bool) {
 			return on.World.Now().Add(e.On.Delay) < end && applies() && on.World.Up(id) && (!atEmitter || !on.isExempt(e.Fault, id))
 		},
 		fire: func(id sim.NodeID, event string) {
-			fired, e.On.Event = true, event
+			fired = true
 			if e.On.Delay == 0 {
-				on.injectTriggered(e, id)
+				on.injectTriggered(e, event, id)
 				return
 			}
 			on.World.At(on.World.Now().Add(e.On.Delay), func() {
 				if applies() {
-					on.injectTriggered(e, id)
+					on.injectTriggered(e, event, id)
 				}
 			})
 		},
@@ -133,7 +133,9 @@ func (on *Scene) awaitEvent(index int, e Event, applies func() bool) {
 	})
 }
 
-func (on *Scene) injectTriggered(e Event, emitter sim.NodeID) {
+func (on *Scene) injectTriggered(planned Event, event string, emitter sim.NodeID) {
+	e := planned
+	e.On.Event = event
 	until := on.plan.Duration
 	if e.Until != 0 && e.Until != Forever {
 		until = min(until, time.Duration(on.World.Now())+e.Until-e.At)
@@ -142,7 +144,7 @@ func (on *Scene) injectTriggered(e Event, emitter sim.NodeID) {
 		e.Fault = withField(e.Fault, "Target", Target{Node: emitter})
 	}
 	on.cause = &triggered{On: e.On, Node: emitter}
-	heal := on.aim(e, emitter, until)
+	heal := on.inject(planned, e, emitter, until)
 	on.cause = nil
 	if heal != nil && e.Until != Forever {
 		on.World.At(clock.Time(until), heal)

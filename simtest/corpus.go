@@ -116,12 +116,10 @@ func shrink(t *testing.T, s *harness.Scenario, first *harness.Result, what choic
 		return
 	}
 	plan := small.Plan()
-	saved := *plan
-	if s.Digest != "" {
-		if saved, err = verify.Measure(t.Context(), s, &small.Failure.First, verify.Options{Watchdog: watchdog}); err != nil {
-			t.Error(err)
-			return
-		}
+	saved, err := verify.Measure(t.Context(), s, &small.Failure.First, verify.Options{Watchdog: watchdog})
+	if err != nil {
+		t.Error(err)
+		return
 	}
 	data, err := planFile(saved)
 	if err != nil {
@@ -151,6 +149,9 @@ func shrink(t *testing.T, s *harness.Scenario, first *harness.Result, what choic
 	if err := small.Failure.Write(&b, again.again(t, small.Failure)); err != nil {
 		t.Error(err)
 		return
+	}
+	if text := verify.DescribeFragility(saved.Baseline, what.schedulesFor(s, saved.Baseline)); text != "" {
+		fmt.Fprintf(&b, "  warning: %s\n", text)
 	}
 	fmt.Fprintf(&b, "  to keep it as a regression test, ")
 	if isKept {

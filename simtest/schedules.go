@@ -2,6 +2,8 @@ package simtest
 
 import (
 	"flag"
+	"fmt"
+	"os"
 	"testing"
 
 	"github.com/seedbed-sim/seedbed/harness"
@@ -14,35 +16,29 @@ var schedulesSetting = setting{
 	"SEEDBED_SCHEDULES",
 }
 
-// The default number of other schedules for a saved plan of a real program: what 95 % confidence takes, within these bounds.
-const leastSchedules, mostSchedules = 10, 30
-
-// schedulesFor is the number of other schedules under which a saved plan is run. A model's plan has none by default, since its run
-// changes only when the model's behaviour does.
+// schedulesFor is the number of other schedules under which a saved plan is run.
 func (c choice) schedulesFor(s *harness.Scenario, b nemesis.Baseline) int {
-	switch {
-	case c.schedules >= 0:
+	if c.schedules >= 0 {
 		return c.schedules
-	case s.Digest == "":
-		return 0
 	}
-	return min(max(verify.Needed(b, verify.Required), leastSchedules), mostSchedules)
+	return verify.RegressionSchedules(s, b)
 }
 
-// findFailingSchedule runs a saved plan, whose own schedule has passed, under others. It returns one that does not end as expected,
-// preferably with the plan's recorded failure; nil if there is none.
+// findFailingSchedule runs a saved plan, whose own schedule has passed, under others and as variants. It returns one that does
+// not end as expected, preferably with the plan's recorded failure; nil if there is none.
 func findFailingSchedule(t *testing.T, s *harness.Scenario, file string, plan nemesis.Plan, what choice) *nemesis.Plan {
 	t.Helper()
 	o := verify.Defaults(s, plan.Baseline)
 	if o.Schedules, o.Watchdog = what.schedulesFor(s, plan.Baseline), watchdog; o.Schedules == 0 {
 		return nil
 	}
-	r, err := verify.Run(t.Context(), s, plan, o)
+	o.Regression = true
+	r, err := verify.Check(t.Context(), s, plan, o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%s under %d other schedules: %s: %s", file, o.Schedules, r.Verdict(), r.Reason())
 	if r.Example != nil && !r.Example.Expected {
+		t.Logf("%s: %s: %s", file, r.Verdict(), r.Reason())
 		return &r.Example.Plan
 	}
 	for _, other := range r.Others {
@@ -50,5 +46,30 @@ func findFailingSchedule(t *testing.T, s *harness.Scenario, file string, plan ne
 			return &other.First.Plan
 		}
 	}
+	t.Logf("%s: as expected under %d other schedules", file, o.Schedules)
+	if r.Example != nil { // the anomaly of a demonstration
+		return nil
+	}
+	for _, gap := range r.Gaps {
+		warn(t, file, "the plan may guard nothing: "+gap)
+	}
+	switch fragility := verify.DescribeFragility(plan.Baseline, o.Schedules); {
+	case len(r.Gaps) > 0, r.Verdict() == verify.Fixed:
+	case fragility != "":
+		warn(t, file, fragility)
+	default:
+		warn(t, file, "the plan may guard nothing: "+r.Reason())
+	}
 	return nil
+}
+
+// warn does not rely on the log of a passing test, which is shown only with -v.
+func warn(t *testing.T, file, text string) {
+	t.Helper()
+	line := harness.Printable(fmt.Sprintf("warning: %s: %s", file, text))
+	if testing.Verbose() {
+		t.Log(line)
+		return
+	}
+	fmt.Fprintf(os.Stderr, "%s: %s\n", t.Name(), line)
 }

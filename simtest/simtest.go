@@ -19,7 +19,8 @@
 //
 // The plans in testdata/seedbed/TEST/*.json, beside the test of this name, are run before any seeds: plans that once failed,
 // or are worth a run each time for another reason. What a failure shrinks to is printed as such a file. They are data, and
-// may be edited. Any edit to a real program changes its schedule, so its plans are also run under 10 to 30 other schedules.
+// may be edited. Almost any edit to the code changes a plan's run, so each is also run under other schedules, and with its faults
+// moved. A plan that failed too rarely for that to show its bug gets a warning.
 //
 // None is skipped. A plan that another build has made is run, after a warning: it is the same plan, but models may have
 // changed since, and what once failed need not come about. A plan of an earlier format is read as what it meant. One of a

@@ -362,9 +362,11 @@ func (o *outside) corpus(t *testing.T) {
 	require.Contains(t, out, "--- FAIL: TestWrong/plan=a.json ")
 	require.Contains(t, out, "1 plans in testdata/seedbed/TestWrong")
 
-	// One that does not fail any more is not worth a word, unless it is of another build.
+	// One that does not fail any more gets a warning if it has no rate, or is of another build.
 	out, ok = o.test(t, "TestGood", "SEEDBED_SEEDS=1-4")
 	require.True(t, ok, out)
+	require.Contains(t, out, "a.json: as expected under 200 other schedules")
+	require.Contains(t, out, "a.json: the plan records no failure rate")
 	require.NotContains(t, out, "--- PASS: TestGood/")
 	require.Contains(t, out, "toy/good: 2 plans in testdata/seedbed/TestGood")
 	require.Equal(t, 1, strings.Count(out, "written by a different build"), out)

@@ -28,6 +28,7 @@ func TestTheFindingOfAProgramFollowsItsEdits(t *testing.T) {
 	write("seedbed.yaml", "program: ./server\nnodes: 1\nworkload: {program: ./client}\n")
 	write("server/main.go", "package main\n\nimport \"time\"\n\nfunc main() { time.Sleep(1000 * time.Hour) }\n")
 	const ledger = "--ledger=sqlite:ledger.db"
+	dials := 1
 	sweep := func(exitCode int) (notices []campaign.Notice) {
 		t.Helper()
 		write("client/main.go", fmt.Sprintf(`package main
@@ -35,14 +36,18 @@ func TestTheFindingOfAProgramFollowsItsEdits(t *testing.T) {
 import (
 	"net"
 	"os"
+	"time"
 )
 
 func main() {
-	net.Dial("tcp", "n1:80")
+	for i := range %d {
+		time.Sleep(time.Duration(i) * time.Second)
+		net.DialTimeout("tcp", "n1:80", time.Second)
+	}
 	println("wrong value")
 	os.Exit(%d)
 }
-`, exitCode))
+`, dials, exitCode))
 		p := start(t, dir, "campaign", "app/seedbed.yaml", "--seeds", "1-2", "--workers", "1", ledger, "--notify", "cat >>told")
 		_ = p.Wait()
 		require.Equal(t, exitCode, p.ProcessState.ExitCode(), "%s\n%s", p.err.String(), p.out.String())
@@ -63,6 +68,10 @@ func main() {
 	assert.NotContains(t, notices[0].Text, filepath.Join(os.TempDir(), "seedbed"))
 	assert.Regexp(t, ` new +2 `, findings())
 
+	assert.Len(t, sweep(0), 1)
+	assert.Regexp(t, ` known +2 `, findings(), "a workload that meets no fault shows no fix")
+
+	dials = 6
 	assert.Len(t, sweep(0), 1)
 	assert.Regexp(t, ` fixed +2 `, findings())
 	assert.Regexp(t, ` fixed +2 `, start(t, dir, "campaign", "status").end())

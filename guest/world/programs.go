@@ -96,6 +96,9 @@ func (o *outputRules) checkPanic(id sim.NodeID, p *panicked, noPanic *checkers.P
 		}
 	}
 	if allowed {
+		if slices.ContainsFunc(o.world.AllowPanics, func(rule PanicRule) bool { return rule.Excuse == "" && rule.matches(p) }) {
+			o.run.Waive(noPanic, p.diagnosis())
+		}
 		o.run.Contents.Add(allowedMessage+harness.Printable(p.summary()), 1)
 		return
 	}

@@ -68,7 +68,7 @@ var rules = []rule{
 	{pkg: "report", ours: "internal/chance trace nemesis sim clock internal/collect internal/wire internal/fileop"},
 	{pkg: "histories", ours: "internal/consistency checkers sim clock internal/charset internal/collect internal/topic", others: "olympos.io/encoding/edn github.com/go-json-experiment/json"},
 	{pkg: "internal/schedule", ours: "nemesis sim", linted: true},
-	{pkg: "internal/verify", ours: "internal/wire harness checkers nemesis trace sim clock internal/schedule internal/chance"},
+	{pkg: "internal/verify", ours: "internal/wire harness checkers nemesis trace sim clock internal/schedule internal/chance internal/collect internal/control internal/exhaust internal/scripted"},
 	{pkg: "harness", ours: "internal/cputime internal/logline internal/scripted internal/preempt internal/codecover internal/provenance internal/schedule checkers nemesis netsim disksim trace sim clock internal/pulse internal/collect internal/fileop"}, // never a model
 	{pkg: "internal/workload", ours: "harness internal/consistency checkers nemesis sim clock internal/collect internal/topic", linted: true},                                                                                                               // and no protocol
 	{pkg: "harness/group", ours: "harness internal/workload models/replicated checkers nemesis netsim trace sim clock internal/monitor internal/collect"},                                                                                                   // any replicated log, and no protocol
@@ -141,7 +141,7 @@ var rules = []rule{
 	{pkg: "cmd/seedbed-guest", ours: "internal/commands"},
 
 	// Campaigns, which link a server and databases, apart from all others.
-	{pkg: "campaign", ours: "internal/shortage harness checkers trace internal/cmdline internal/results internal/seeds internal/collect",
+	{pkg: "campaign", ours: "nemesis internal/shortage harness checkers trace internal/cmdline internal/results internal/seeds internal/collect",
 		others: "github.com/nats-io github.com/jackc/pgx github.com/ncruces/go-sqlite3 github.com/VictoriaMetrics/metrics github.com/klauspost/compress github.com/spf13/cobra github.com/spf13/pflag"},
 	{pkg: "cmd/seedbed-campaign", ours: "campaign scenarios harness internal/commands"},
 

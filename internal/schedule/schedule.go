@@ -1,5 +1,5 @@
 // Package schedule derives other schedules from a plan: the same faults and operations, with other random draws and slightly
-// different fault times. It runs nothing.
+// different fault times; and variants, in which the anchors of the faults move too. It runs nothing.
 package schedule
 
 import (
@@ -40,18 +40,23 @@ func (f Family) Apply(space *nemesis.Space, p nemesis.Plan, i int) nemesis.Plan 
 // Jitters reports whether schedule i moves faults.
 func (f Family) Jitters(i int) bool { return f.Jitter > 0 && i%2 == 1 }
 
-// moveFaults changes each gap between the instants at which faults begin or end, by at most jitter and at most half. Their order
-// therefore stays, and so does their coincidence.
-func moveFaults(p nemesis.Plan, jitter time.Duration, draws *sim.Stream) nemesis.Plan {
+// listFaultInstants returns, in order, the start and the end of the fault phase and the instants at which faults begin or end.
+func listFaultInstants(p nemesis.Plan) []time.Duration {
 	instants := []time.Duration{0, p.Duration}
 	for _, e := range p.Faults {
 		instants = append(instants, e.At)
-		if e.Until != nemesis.Forever {
+		if hasEnd(e) {
 			instants = append(instants, e.Until)
 		}
 	}
 	slices.Sort(instants)
-	instants = slices.Compact(instants)
+	return slices.Compact(instants)
+}
+
+// moveFaults changes each gap between the instants at which faults begin or end, by at most jitter and at most half. Their order
+// therefore stays, and so does their coincidence.
+func moveFaults(p nemesis.Plan, jitter time.Duration, draws *sim.Stream) nemesis.Plan {
+	instants := listFaultInstants(p)
 	moved := map[time.Duration]time.Duration{0: 0, nemesis.Forever: nemesis.Forever}
 	for i, t := range instants[1:] {
 		gap := t - instants[i]

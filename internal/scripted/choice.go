@@ -106,3 +106,24 @@ func (b Budget) Covers(cost Budget) bool {
 
 // Total counts the deviations of all kinds.
 func (b Budget) Total() int { return int(b.Reorderings + b.Crashes + b.Drops + b.Duplicates) }
+
+// EstimateBudget returns the deviations with which a search finds schedules like this one. The number of late messages depends on the
+// run; usually one choice makes a message late, and another delivers it.
+func (f Schedule) EstimateBudget() (b Budget) {
+	choices, _ := parseChoices(f.Choices) // fields has checked them
+	var moves int32
+	for _, c := range choices {
+		switch c.Verb {
+		case deliver, wait:
+			moves++
+		case crashKeeping, crashLosing:
+			b.Crashes++
+		case drop:
+			b.Drops++
+		case duplicate:
+			b.Duplicates++
+		}
+	}
+	b.Reorderings = (moves + 1) / 2
+	return b
+}

@@ -47,9 +47,8 @@ func Chance(ctx context.Context, s *harness.Scenario, failed *harness.Result, t 
 	}
 	failure := nemesis.Baseline{Property: failed.Property, Symptom: failed.Symptom}
 	runs, progress := 0, o.Progress
-	o.Progress = nil
 	curve := chance.Search(timeline, budget, func(step uint64, n int) (c chance.Count) {
-		for _, r := range runAll(ctx, n, o, func(i int) harness.Result {
+		for _, r := range runAll(ctx, n, o.Workers, func(i int) harness.Result {
 			return s.Watched(schedule.Branch(&s.Space, failed.Plan, step, runs+i), harness.Options{}, o.Watchdog)
 		}) {
 			if c.Runs++; Matches(failure, r) {

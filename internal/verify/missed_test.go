@@ -45,7 +45,7 @@ func TestEventsThatTriggerNoFaultAreReported(t *testing.T) {
 				e.On, e.Fault = on, nemesis.Pause{Target: nemesis.Target{Role: nemesis.Emitter}}
 				p.Faults = append([]nemesis.Event{e}, p.Faults...)
 			}
-			r, err := verify.Run(t.Context(), s, p, verify.Options{Schedules: 3})
+			r, err := verify.Check(t.Context(), s, p, verify.Options{Schedules: 3})
 			require.NoError(t, err)
 			require.Nil(t, r.Example)
 			assert.Empty(t, s.Run(p, harness.Options{UntilStep: 150}).Missed, "a stopped run")

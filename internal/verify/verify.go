@@ -1,5 +1,6 @@
-// Package verify decides whether a saved failure is fixed, by running its plan under many schedules and comparing the rate of
-// failure with the plan's baseline. It also runs the branches that tell when a failure became likely. It prints nothing: the command line and simtest do.
+// Package verify decides whether a saved failure is fixed. It compares the rate at which the plan fails under other schedules with
+// its baseline, searches for the failure beyond the plan, and demands evidence that these runs could have shown it. It also runs the
+// branches that tell when a failure became likely. It prints nothing: the command line and simtest do.
 package verify
 
 import (
@@ -21,13 +22,15 @@ import (
 
 // Options say which schedules are run, and how.
 type Options struct {
-	Schedules int           // besides the plan's own
+	Schedules int           // besides the plan's own; also the number of variants and of fresh seeds
 	Jitter    time.Duration // see schedule.Family
 	// Match, if not nil, selects the failure in place of the plan's baseline: the first one whose text matches.
 	Match    *regexp.Regexp
 	Workers  int // 0 means one per core; the report does not depend on it
 	Watchdog *harness.Watchdog
 	Progress func(runs int) // may be nil
+	// Regression is for a test that sweeps seeds itself: there are no fresh seeds, and exhaustive searches are shorter.
+	Regression bool
 }
 
 // The number of schedules in a first measurement. A run of a real program costs about a hundred times that of a model.
@@ -36,12 +39,15 @@ const (
 	ModelSchedules   = 200
 )
 
+// maxGrowth is how many times as many schedules as its baseline a verification runs by default.
+const maxGrowth = 4
+
 // Defaults returns the options that suit a plan. With a recorded rate they repeat its measurement, and take up to four times as many
 // schedules if a verdict with 99 % confidence needs them.
 func Defaults(s *harness.Scenario, b nemesis.Baseline) Options {
 	switch {
 	case b.Schedules > 0:
-		return Options{Schedules: min(max(Needed(b, 0.99), b.Schedules), 4*b.Schedules), Jitter: b.Jitter}
+		return Options{Schedules: min(max(countNeededSchedules(b, 0.99), b.Schedules), maxGrowth*b.Schedules), Jitter: b.Jitter}
 	case s.Digest != "":
 		return Options{Schedules: ProgramSchedules, Jitter: schedule.DefaultJitter}
 	}
@@ -58,36 +64,47 @@ type Report struct {
 	Others   []Other         // in order of first occurrence
 	// Missed lists the named events that triggered no fault in any schedule. It is empty if a schedule failed.
 	Missed []nemesis.MissedEvent
+	// Searches followed the schedules, if none of those had the failure. Only the last one can have found it.
+	Searches []Search
+	// Gaps say why the runs might not have shown the failure even if the bug remains. Any gap rules out the verdict Fixed.
+	Gaps []string
 
-	cutShort int // schedules that ended in another failure, and so had no chance to show this one
+	cutShort   int  // schedules that ended in another failure, and so had no chance to show this one
+	idle       int  // schedules that passed without a fault that the failure needs
+	exhaustive bool // all crash states of the plan's workload were tried
 }
 
 // Other is a failure other than the one that is verified.
 type Other struct {
-	Runs  int // including the plan's own schedule
-	First *harness.Result
+	Method Method // that found it first
+	Runs   int    // of that method, including the plan's own schedule
+	First  *harness.Result
 }
 
-// Run runs a plan under its own schedule and under others. If ctx ends first, the report covers the schedules until then. The error
-// is that of a misconfigured scenario, or that of ctx if nothing was run.
-func Run(ctx context.Context, s *harness.Scenario, p nemesis.Plan, o Options) (*Report, error) {
+// runSchedules begins the report, with the plan's own schedule and the others. Baselines are measured with the same family of
+// schedules, including those that earlier releases saved, so it must not change.
+func (c *checker) runSchedules(ctx context.Context) error {
+	s, p, o := c.scenario, c.plan, c.Options
 	family := schedule.Family{Seed: p.Seed, Purpose: "verify", Jitter: o.Jitter}
-	results := runAll(ctx, 1+o.Schedules, o, func(i int) harness.Result {
+	idle := 0
+	results, err := c.runPlans(ctx, 0, 1+o.Schedules, func(i int) nemesis.Plan {
 		if i == 0 {
-			return s.Watched(p, harness.Options{}, o.Watchdog)
+			return p
 		}
-		other := family.Apply(&s.Space, p, i-1)
-		return s.Watched(other, harness.Options{}, o.Watchdog)
+		return family.Apply(&s.Space, p, i-1)
+	}, func(i int, t *trial) {
+		if i == 0 || t.Verdict != checkers.Valid {
+			return
+		}
+		c.tally.Add(&t.Result)
+		if !c.faults.addRun(Schedules, t.injected) {
+			idle++
+		}
 	})
 	if len(results) == 0 {
-		return nil, ctx.Err()
+		return cmp.Or(err, ctx.Err())
 	}
-	for _, res := range results {
-		if res.Err != nil {
-			return nil, res.Err
-		}
-	}
-	r := &Report{Before: p.Baseline, Now: selectFailure(p.Baseline, o.Match, results), Missed: findAlwaysMissed(results)}
+	r := &Report{Before: p.Baseline, Now: selectFailure(p.Baseline, o.Match, results), Missed: findAlwaysMissed(results), idle: idle}
 	if r.Now.Property != r.Before.Property || r.Before.Symptom != "" && !sameSymptom(r.Now.Symptom, r.Before.Symptom) {
 		r.Before = nemesis.Baseline{}
 	}
@@ -102,26 +119,25 @@ func Run(ctx context.Context, s *harness.Scenario, p nemesis.Plan, o Options) (*
 			r.OwnFails = r.OwnFails || i == 0
 			r.Now.Failed += min(i, 1)
 		case res.Verdict != checkers.Valid:
-			r.addOther(res)
+			r.addOther(Schedules, res, 1)
 			r.cutShort += min(i, 1)
 		}
 	}
 	if r.Example != nil && r.Now.Symptom != "" {
 		r.Now.Symptom = r.Example.Symptom // with this build's line numbers
 	}
-	return r, nil
+	c.report = r
+	return nil
 }
 
-// runAll calls run for 0 to n-1 on the options' workers, and returns the results in order. If ctx ends, it returns a prefix.
-func runAll(ctx context.Context, n int, o Options, run func(i int) harness.Result) []*harness.Result {
+// runAll calls run for 0 to n-1 in parallel, and returns the results in order. If ctx ends, it returns a prefix.
+func runAll(ctx context.Context, n, workers int, run func(i int) harness.Result) []*harness.Result {
 	results := make([]*harness.Result, n)
 	var (
 		next  atomic.Int64
 		group sync.WaitGroup
-		mu    sync.Mutex
-		done  int
 	)
-	for range min(n, cmp.Or(o.Workers, runtime.GOMAXPROCS(0))) {
+	for range min(n, cmp.Or(workers, runtime.GOMAXPROCS(0))) {
 		group.Go(func() {
 			for ctx.Err() == nil {
 				i := int(next.Add(1) - 1)
@@ -130,17 +146,12 @@ func runAll(ctx context.Context, n int, o Options, run func(i int) harness.Resul
 				}
 				res := run(i)
 				res.History, res.Checks = nil, nil // they would keep each run's whole state alive
-				mu.Lock()
 				results[i] = &res
-				if done++; o.Progress != nil {
-					o.Progress(done)
-				}
-				mu.Unlock()
 			}
 		})
 	}
 	group.Wait()
-	return results[:done]
+	return results[:min(int(next.Load()), n)]
 }
 
 func findAlwaysMissed(results []*harness.Result) []nemesis.MissedEvent {
@@ -178,19 +189,24 @@ func sameSymptom(a, b string) bool {
 	return position.ReplaceAllString(a, "") == position.ReplaceAllString(b, "")
 }
 
-func (r *Report) addOther(res *harness.Result) {
+func (r *Report) addOther(m Method, res *harness.Result, runs int) {
 	i := slices.IndexFunc(r.Others, func(o Other) bool { return o.First.Signature() == res.Signature() })
 	if i < 0 {
-		i, r.Others = len(r.Others), append(r.Others, Other{First: res})
+		i, r.Others = len(r.Others), append(r.Others, Other{Method: m, First: res})
 	}
-	r.Others[i].Runs++
+	if r.Others[i].Method == m {
+		r.Others[i].Runs += runs
+	}
 }
 
-// Plan returns a schedule that fails on this build, with this build's baseline. Example must not be nil.
-func (r *Report) Plan() nemesis.Plan {
+// Plan returns a plan that fails on this build, with this build's baseline. Example must not be nil.
+func (r *Report) Plan(ctx context.Context, s *harness.Scenario, o Options) (nemesis.Plan, error) {
+	if len(r.Searches) > 0 { // the rate in Now is that of another plan
+		return Measure(ctx, s, r.Example, o)
+	}
 	p := r.Example.Plan
 	p.Build, p.Baseline = harness.ThisBuild(), r.Now
-	return p
+	return measureSearches(ctx, s, p, o)
 }
 
 // Measure returns the plan of a failed run with its baseline, measured with the default schedules. Of the options it uses only
@@ -200,13 +216,15 @@ func Measure(ctx context.Context, s *harness.Scenario, failed *harness.Result, o
 	p.Build, p.Baseline = harness.ThisBuild(), nemesis.Baseline{Digest: s.Digest, Property: failed.Property, Symptom: failed.Symptom}
 	defaults := Defaults(s, p.Baseline)
 	o.Schedules, o.Jitter, o.Match = defaults.Schedules, defaults.Jitter, nil
-	r, err := Run(ctx, s, p, o)
+	c := newChecker(s, p, o)
+	err := c.runSchedules(ctx)
 	switch {
 	case ctx.Err() != nil: // the failure is worth keeping without its rate
 	case err != nil:
 		return p, fmt.Errorf("measuring the rate of failure: %w", err)
 	default:
-		p.Baseline = r.Now
+		p.Baseline = c.report.Now
+		return measureSearches(ctx, s, p, o)
 	}
 	return p, nil
 }

@@ -43,7 +43,7 @@ func TestVerdicts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := c.scenario.Calm(1, crashAt(1500*time.Millisecond))
 			p.Baseline = c.baseline
-			r, err := verify.Run(t.Context(), c.scenario, p, verify.Options{Schedules: 20})
+			r, err := verify.Check(t.Context(), c.scenario, p, verify.Options{Schedules: 20})
 			require.NoError(t, err)
 			assert.Equal(t, c.verdict, r.Verdict())
 			assert.Contains(t, r.Reason(), c.reason)
@@ -65,7 +65,7 @@ func TestJitterFindsAWindowThatHasMoved(t *testing.T) {
 		return boots > 1 && (r.Plan.Faults[0].At-1520*time.Millisecond).Abs() < 10*time.Millisecond
 	})
 	for jitter, verdict := range map[time.Duration]verify.Verdict{0: verify.CannotTell, schedule.DefaultJitter: verify.StillFails} {
-		r, err := verify.Run(t.Context(), s, s.Calm(1, crashAt(1500*time.Millisecond)), verify.Options{Schedules: 100, Jitter: jitter})
+		r, err := verify.Check(t.Context(), s, s.Calm(1, crashAt(1500*time.Millisecond)), verify.Options{Schedules: 100, Jitter: jitter})
 		require.NoError(t, err)
 		assert.Equal(t, verdict, r.Verdict())
 	}
@@ -75,7 +75,7 @@ func TestOtherSchedulesOfACorrectModelPass(t *testing.T) {
 	s, err := scenarios.Catalogue().Find("raft/kv")
 	require.NoError(t, err)
 	for seed := uint64(1); seed <= 5; seed++ {
-		r, err := verify.Run(t.Context(), s, s.Plan(seed), verify.Options{Schedules: 8, Jitter: schedule.DefaultJitter})
+		r, err := verify.Check(t.Context(), s, s.Plan(seed), verify.Options{Schedules: 8, Jitter: schedule.DefaultJitter})
 		require.NoError(t, err)
 		assert.Nil(t, r.Example)
 		assert.Empty(t, r.Others)

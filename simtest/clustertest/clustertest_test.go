@@ -51,5 +51,7 @@ func TestFindShrinkAndKeep(t *testing.T) {
 	for _, seed := range []string{"1", "2", "3"} {
 		assert.Contains(t, replay(false, "verbose.yaml", seed), "acknowledged records are lost")
 	}
-	assert.Regexp(t, `under \d+ other schedules: fixed`, replay(true, "fixed.yaml", "1"))
+	out = replay(true, "fixed.yaml", "1")
+	assert.Regexp(t, `as expected under \d+ other schedules`, out)
+	assert.NotContains(t, out, "guard")
 }
