@@ -160,6 +160,7 @@ cross-models:
 	$(GO) run ./tools/cross
 cross-examples:
 	$(GO) run ./tools/cross -seeds 5 -plans 1000 $(SOUND) $(ETCD) $(FOUND)
+	for release in v3.6.1 v3.7.5; do $(GO) run ./cmd/seedbed run realworld/etcd/full.yaml@with=server/v3:$$release --seed 1 || exit; done
 cross-programs:
 	$(GO) run ./tools/cross -seeds 100 -plans 1000 $(SOUND) $(ETCD) $(FOUND)
 
