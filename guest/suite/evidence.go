@@ -33,7 +33,7 @@ func newTally(name string, sdks int) *Tally {
 	heard := assertions.StateEvidence(name, harness.InEveryRun)
 	scenario := &harness.Scenario{Name: name, Evidence: []harness.Evidence{{
 		Point: mainRuns, Summary: "the tests never ran",
-		Detail: "the program exited with code 0 without reporting any test; TestMain must call m.Run, and leave os.Stdout in place",
+		Detail: "the program exited with code 0 without reporting any test; TestMain must call m.Run",
 	}, {
 		Point: testBegins, Given: mainRuns, Summary: "no tests to run",
 		Detail: "the package has no test that matches -run and -skip",
@@ -63,9 +63,10 @@ func (t *Tally) Add(r *Run) {
 		result.Coverage = append(result.Coverage, count)
 	}
 	began := len(r.Tests) > 0 && !slices.Contains(r.Lines, noTestsWarning)
-	cover(mainRuns, r.conclusion != "" || len(r.Tests) > 0)
-	cover(testBegins, began)
-	cover(testPasses, began && r.hasPassingLeaf())
+	ranUnseen := r.muted && len(r.Tests) == 0 // only the exit code tells their outcome
+	cover(mainRuns, ranUnseen || r.conclusion != "" || len(r.Tests) > 0)
+	cover(testBegins, ranUnseen || began)
+	cover(testPasses, ranUnseen || began && r.hasPassingLeaf())
 	cover(t.sdkPoint, r.assertOpens >= t.sdks)
 	for _, a := range t.expected {
 		property := result.Checks.Sometimes(a.message)

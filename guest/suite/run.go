@@ -26,6 +26,7 @@ type Run struct {
 	suspects string // the goroutines that matter, if it hangs; see explainHang
 
 	conclusion  string // PASS or FAIL, as m.Run prints it last; empty if it has not returned
+	muted       bool   // a test began after os.Stdout was replaced
 	assertOpens int    // see guest.Options.AssertOpened
 
 	held     map[assertion]bool
@@ -87,6 +88,9 @@ func (r *Run) handleTestEvent(line string) {
 		} else if r.current != nil {
 			r.current.topLevel().Starts = program
 		}
+		return
+	case "MUTED":
+		r.muted = true
 		return
 	case "RUN":
 		r.current = &Test{Name: name, parent: r.parentOf(name)}

@@ -25,6 +25,7 @@ func TestTestsPassOnlyWithEvidence(t *testing.T) {
 		{"-run=Hollow/misspelled", 1, "no tests to run"},
 		{"-run=Often,./testdata/mixed", 0, "no tests to run"},
 		{"--env=CASE=mute", 0, "ok "},
+		{"--env=CASE=mute all", 0, "ok "},
 		{"--env=CASE=skip", 1, "every test was skipped"},
 		{"--env=CASE=no run,./testdata/mixed", 1, "TestMain must call m.Run"},
 		{"--env=CASE=swallow", 1, "--- FAIL: TestHollow/inner"},

@@ -14,6 +14,9 @@ import (
 func is(name string) bool { return os.Getenv("CASE") == name }
 
 func TestMain(m *testing.M) {
+	if is("mute all") {
+		os.Stdout = nil
+	}
 	if !is("no run") {
 		m.Run()
 	}
