@@ -33,7 +33,7 @@ type Evidence struct {
 type Frequency uint8
 
 const (
-	// InEveryRun is for a point that no fault can prevent, so that one valid run without it is a failure.
+	// InEveryRun is for a point without which no sweep is a pass, however small.
 	InEveryRun Frequency = iota
 	// InMostRuns is for a point that faults may prevent. Ten runs without it are a failure.
 	InMostRuns

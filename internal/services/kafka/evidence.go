@@ -54,13 +54,13 @@ func (d *deployment) statePipelineEvidence(i int) []harness.Evidence {
 	}}
 	if p.To != nil {
 		list = append(list, harness.Evidence{
-			Point: d.pipelineHasEffects(i), Given: d.pipelineHasRecords(i), Expect: harness.InMostRuns, Summary: "a pipeline had no effects",
+			Point: d.pipelineHasEffects(i), Given: d.pipelineHasRecords(i), Summary: "a pipeline had no effects",
 			Detail: fmt.Sprintf("%s: no record took effect in %v; all were excused, so it checked nothing", at, p.To),
 		})
 	}
 	if p.Group != "" {
 		list = append(list, harness.Evidence{
-			Point: d.pipelineHasCommits(i), Given: d.pipelineHasRecords(i), Expect: harness.InMostRuns, Summary: "a pipeline had no commits",
+			Point: d.pipelineHasCommits(i), Given: d.pipelineHasRecords(i), Summary: "a pipeline had no commits",
 			Detail: fmt.Sprintf("%s: the group %s committed no record; all were excused, so it checked nothing", at, p.Group),
 		})
 	}

@@ -106,10 +106,14 @@ func (p *pipeline) describeLag(record *occurrence) string {
 // settleTime is for how long after the start of a wait new records still count: a producer may never stop.
 const settleTime = feedTail + time.Second
 
-// awaitRecords waits until each record is done or excused. An excuse is no evidence, so a run with nothing else is undecided.
+// awaitRecords waits until each record is done or excused. An excuse is no evidence, so the property does not hold in a run with
+// nothing else. Faults can do that to a correct consumer, so only a sweep of such runs fails: see statePipelineEvidence.
 func (p *pipeline) awaitRecords(isDone, isExcused func(*occurrence) bool, describe func(*occurrence) string) harness.Progress {
 	var horizon clock.Time
 	var waiting []*occurrence
+	allExcused := func() bool {
+		return len(waiting) == 0 && !slices.ContainsFunc(p.records, isDone) && slices.ContainsFunc(p.records, isExcused)
+	}
 	return harness.Progress{
 		Await: func() (progress uint64, done bool) {
 			now := p.cluster.run.World.Now()
@@ -123,14 +127,9 @@ func (p *pipeline) awaitRecords(isDone, isExcused func(*occurrence) bool, descri
 					waiting = append(waiting, record)
 				}
 			}
-			return progress, now >= horizon && len(waiting) == 0
+			return progress, now >= horizon && len(waiting) == 0 && !allExcused()
 		},
-		Nothing: func() string {
-			if slices.ContainsFunc(p.records, isDone) || !slices.ContainsFunc(p.records, isExcused) {
-				return ""
-			}
-			return "every record was excused: retention deleted it before it was consumed, or the node that printed it stays broken"
-		},
+		Excuses: []harness.Excuse{{Name: "every record expired, or came from a broken node", Holds: allExcused}},
 		Waiting: func() string {
 			if len(waiting) == 0 {
 				return fmt.Sprintf("pipeline checks need a recovery of at least %v", settleTime)

@@ -131,8 +131,11 @@ func TestAViolationTellsTheWayOfItsRecord(t *testing.T) {
 func TestExcusedRecordsAreNoEvidence(t *testing.T) {
 	for _, settings := range []pipelineConfig{atLeastOnce, monotonic} {
 		r := runPipeline(t, settings, "a x; expire")
-		assert.Equal(t, checkers.Unknown, r.Verdict)
-		assert.Contains(t, r.Detail, "every record was excused")
+		assert.NotEqual(t, checkers.Invalid, r.Verdict)
+		assert.EqualValues(t, 1, r.Contents.Get("excused: every record expired, or came from a broken node"))
+		for _, p := range r.Checks.Properties() {
+			assert.Zero(t, p.Held, p.Name)
+		}
 	}
 }
 
