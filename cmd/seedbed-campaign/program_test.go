@@ -26,9 +26,19 @@ func TestTheFindingOfAProgramFollowsItsEdits(t *testing.T) {
 	}
 	write("go.mod", "module app\n\ngo 1.26\n")
 	write("seedbed.yaml", "program: ./server\nnodes: 1\nworkload: {program: ./client}\n")
-	write("server/main.go", "package main\n\nimport \"time\"\n\nfunc main() { time.Sleep(1000 * time.Hour) }\n")
+	write("server/main.go", `package main
+
+import "net"
+
+func main() {
+	listener, _ := net.Listen("tcp", ":80")
+	for {
+		listener.Accept()
+	}
+}
+`)
 	const ledger = "--ledger=sqlite:ledger.db"
-	dials := 1
+	dials := 0
 	sweep := func(exitCode int) (notices []campaign.Notice) {
 		t.Helper()
 		write("client/main.go", fmt.Sprintf(`package main
@@ -69,7 +79,7 @@ func main() {
 	assert.Regexp(t, ` new +2 `, findings())
 
 	assert.Len(t, sweep(0), 1)
-	assert.Regexp(t, ` known +2 `, findings(), "a workload that meets no fault shows no fix")
+	assert.Regexp(t, ` known +2 `, findings(), "a workload that reaches no node shows no fix")
 
 	dials = 6
 	assert.Len(t, sweep(0), 1)
