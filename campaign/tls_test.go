@@ -69,6 +69,7 @@ func TestAServerBeyondLoopbackIsVerifiedByItsToken(t *testing.T) {
 }
 
 func TestWorkersRefuseAServerThatDoesNotKnowTheToken(t *testing.T) {
+	testtier.Long(t)
 	config, err := serverTLS("another", nil)
 	require.NoError(t, err)
 	welcoming := startNATS(t, &server.Options{TLSConfig: config, TLSTimeout: 30}) // it would accept any token
@@ -78,6 +79,7 @@ func TestWorkersRefuseAServerThatDoesNotKnowTheToken(t *testing.T) {
 }
 
 func TestTheUsersCertificate(t *testing.T) {
+	testtier.Long(t)
 	o := options{name: "test", dir: t.TempDir(), page: pageOptions{listen: "localhost:0"}}
 	o.token = "secret"
 	o.certFile, o.keyFile = writeCertificate(t, "localhost")

@@ -68,6 +68,7 @@ func TestLinearizableShows(t *testing.T) {
 }
 
 func TestLinearizableAgainstOracle(t *testing.T) {
+	testtier.Long(t)
 	counts := map[string]map[Verdict]int{}
 	for name, c := range map[string]struct {
 		model Model

@@ -233,6 +233,7 @@ func TestPageShowsHostileText(t *testing.T) {
 
 // What a page cannot show it says so; it does not search for longer than a verdict takes.
 func TestPageIsBounded(t *testing.T) {
+	testtier.Long(t)
 	m := plain()
 	m.Budget = 10
 	_, d := pageOf(t, Page{}, m, history(t, tangled))

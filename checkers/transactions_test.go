@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -582,6 +583,7 @@ func TestTransactionsSmallestInTime(t *testing.T) {
 
 // TestTransactionsRing: a huge cycle does not take huge time, and its proof is cut short.
 func TestTransactionsRing(t *testing.T) {
+	testtier.Long(t)
 	const n = 100_000
 	ops := make([]*sim.Op, n)
 	for i := range ops { // an rw from each to the next, around

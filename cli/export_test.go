@@ -11,11 +11,13 @@ import (
 
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/export"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 
 // TestExport records a run of the catalogue and exports it in each format, to a file and to standard output.
 func TestExport(t *testing.T) {
+	testtier.Long(t)
 	dir := t.TempDir()
 	seedbed := func(args ...string) (int, string, string) {
 		var out, err bytes.Buffer

@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/runlog"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -62,6 +63,7 @@ func (s *programSession) run(code int, args ...string) string {
 var powerFailure = nemesis.Event{At: time.Second, Until: 2 * time.Second, Fault: nemesis.LoseUnsynced{Crash: nemesis.Crash{Target: nemesis.Target{Node: 1}}}}
 
 func TestACrashSaysWhatItLost(t *testing.T) {
+	testtier.Long(t)
 	const loss = "index: 5 unsynced bytes lost, written at main.go:34, never synced"
 	s := newProgramSession(t, "seedbed.yaml", powerFailure)
 	failure := s.run(1, "run", "--plan", s.file, "--trace", s.trace)
@@ -105,11 +107,13 @@ func readFiles(t *testing.T, dir string) map[string]string {
 }
 
 func TestAFailedSyncNamesItsFile(t *testing.T) {
+	testtier.Long(t)
 	s := newProgramSession(t, "seedbed.yaml", nemesis.Event{Until: time.Second, Fault: nemesis.SyncError{Target: nemesis.Target{Node: 1}, Rate: 1_000_000}})
 	assert.Contains(t, s.run(0, "logs", "--plan", s.file), "n1 *** sync schema failed: input/output error, at main.go:36\n")
 }
 
 func TestOutputAndFilesOfAProgramStayHarmless(t *testing.T) {
+	testtier.Long(t)
 	s := newProgramSession(t, "misbehave.yaml")
 	text := s.run(0, "logs", "--plan", s.file, "--node", "n2", "--to", "5.5s", "--files")
 	for _, want := range []string{

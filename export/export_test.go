@@ -216,6 +216,7 @@ func TestViolationsAreMarked(t *testing.T) {
 
 // TestOperationsAreTrees follows an operation to its effects on servers.
 func TestOperationsAreTrees(t *testing.T) {
+	testtier.Long(t)
 	r := catalogued(t, "raft/kv", 7)
 	all := checkOTLP(t, written(t, "otlp", r))
 	roots, replicated := 0, 0
@@ -253,6 +254,7 @@ func TestStateOfManyElements(t *testing.T) {
 // TestOperationsLeadToTheirAnswers follows answers to writes back to their operation: by way of the leader, a follower that
 // synced, and the leader again.
 func TestOperationsLeadToTheirAnswers(t *testing.T) {
+	testtier.Long(t)
 	all := checkOTLP(t, written(t, "otlp", catalogued(t, "raft/kv", 7)))
 	byID, synced := map[string]otlpSpan{}, map[string]string{} // when the handler's sync was over
 	for _, sp := range all {

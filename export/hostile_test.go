@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/export"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -133,6 +134,7 @@ func hostileHistory(t *rapid.T, first, steps uint64, times map[uint64]clock.Time
 
 // TestHostileContent exports traces of which every text may be anything: each export is well formed all the same.
 func TestHostileContent(t *testing.T) {
+	testtier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		r := hostileRun(t)
 		if rapid.Bool().Draw(t, "part") {

@@ -127,6 +127,7 @@ func cutOff(t *testing.T, path string) export.Run {
 }
 
 func TestCaptureHasTimesNamesAndComments(t *testing.T) {
+	testtier.Long(t)
 	packets := dissect(t, cutOff(t, "/a"), "frame.time_epoch", "ip.src_host", "frame.comment")
 	require.Equal(t, map[string][]string{
 		"frame.time_epoch": {"0.010000000"}, "ip.src_host": {"n1"}, "frame.comment": {"delivered at step 4, after 10ms"},

@@ -237,6 +237,7 @@ func TestAProgramThatComputesSaysSo(t *testing.T) {
 }
 
 func TestOpenNamesTheCallerOfAMissingFunction(t *testing.T) {
+	testtier.Long(t)
 	_, err := compiled("linkname")()
 	require.ErrorContains(t, err, "cannot run: main.wake calls a function that is not in the program")
 }
@@ -308,6 +309,7 @@ func TestWhatIsWrittenThroughAMap(t *testing.T) {
 }
 
 func TestWhatIsReadBeforeMainIsOfNow(t *testing.T) {
+	testtier.Long(t)
 	p, err := early()
 	require.NoError(t, err)
 	var said []string

@@ -171,6 +171,7 @@ func (v *versions) Settled(uint64, sim.NodeID, any) {}
 
 // What readers see of a node has another version whenever it is something else.
 func TestVersionsTellOfEveryChange(t *testing.T) {
+	testtier.Long(t)
 	for _, name := range []string{"raft/kv", "raft/log", "raft/election"} {
 		s, err := scenarios.Catalogue().Find(name)
 		require.NoError(t, err)

@@ -126,6 +126,7 @@ func TestShrinkStaysWithinTheBudget(t *testing.T) {
 
 // An interrupted search has what was found until then.
 func TestShrinkInterrupted(t *testing.T) {
+	testtier.Long(t)
 	s := crowded()
 	first := failing(t, s, 1)
 	ctx, cancel := context.WithCancel(context.Background())

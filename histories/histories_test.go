@@ -324,6 +324,7 @@ func TestMemoryIsGuarded(t *testing.T) {
 
 // TestEveryCut cuts a history at each byte: what is left is judged, or gets an error.
 func TestEveryCut(t *testing.T) {
+	testtier.Long(t)
 	for _, text := range []string{load("edn", 8), "[" + load("json-list", 8) + "]", load("log", 8)} {
 		for i := range text {
 			_, r, err := check(t, "register", text[:i], Options{})

@@ -189,6 +189,7 @@ func TestManyFiles(t *testing.T) {
 
 // The processes of a cluster often start at once, and each makes the folder that they share.
 func TestNodesMakeTheirFolderAtOnce(t *testing.T) {
+	testtier.Long(t)
 	for range 50 {
 		shared := filepath.Join(t.TempDir(), "our", "new", "data")
 		var nodes sync.WaitGroup

@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -292,6 +293,7 @@ func TestPrintedPlanReplaysToTheSameHash(t *testing.T) {
 
 // Every fault of a plan, and its healing, is one step, moot or not.
 func TestEveryKindTellsItsSteps(t *testing.T) {
+	testtier.Long(t)
 	for _, k := range kinds {
 		if k.Scripted {
 			continue

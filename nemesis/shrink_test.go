@@ -176,6 +176,7 @@ func TestShrinkRenumbers(t *testing.T) {
 
 // A plan's numbers are all there is to it beside its structure, and the first draw does not change them.
 func TestNumbersBeginWithThePlan(t *testing.T) {
+	testtier.Long(t)
 	space := shrinkable()
 	space.Budget = Budget{Quorum: Majority, Outside: []string{"partition"}}
 	rapid.Check(t, func(t *rapid.T) {

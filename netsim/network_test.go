@@ -11,11 +11,13 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/netsim/nettest"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 func TestContract(t *testing.T) {
+	testtier.Long(t)
 	for name, c := range map[string]Config{
 		"zero":        {},
 		"constant":    {Link: Link{Latency: Latency{Min: ms}}},

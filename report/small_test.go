@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -20,6 +21,7 @@ import (
 )
 
 func TestAStoryHasEveryFaultAndDeletionOfAShrunkPlan(t *testing.T) {
+	testtier.Long(t)
 	runs := map[string]*trace.Reader{}
 	for _, m := range mistakes {
 		if m.file != "olep-transaction-id-forgotten" { // its plan is a seed's, with dozens of faults

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -16,6 +17,7 @@ import (
 // A story finds its subject by the identifiers in the violation's detail. This ties the details that checks write today to that
 // reader: each must lead to facts that a detail without identifiers does not.
 func TestDetailsLeadStoriesToTheirSubjects(t *testing.T) {
+	testtier.Long(t)
 	for _, name := range []string{"disk/naive-lose-unsynced", "olep/dual-writes", "aurora/unfenced", "sharedlog/skipped-holes", "controller/by-name"} {
 		t.Run(name, func(t *testing.T) {
 			s, seed := scenario(t, name), uint64(1)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/race"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -140,6 +141,7 @@ func BenchmarkIdle(b *testing.B) {
 
 // A node that only is there is small, whatever it can do: a model of a million is not about memory.
 func TestIdleNodesAreSmall(t *testing.T) {
+	testtier.Long(t)
 	if race.On {
 		t.Skip("the race detector has memory of its own")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -274,6 +275,7 @@ func (twice) Send(p *sim.Packet)             { p.Fate.Add(ms); p.Fate.Add(2 * ms
 func (twice) Arrive(*sim.Packet) sim.Arrival { return sim.Arrival{} }
 
 func TestDeepHashAndCopy(t *testing.T) {
+	testtier.Long(t)
 	type odd struct {
 		A any
 		B [2]*int

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // order is the order of a queue's items, once more and in full: by time; the
@@ -66,6 +67,7 @@ func times(now clock.Time) *rapid.Generator[clock.Time] {
 // The queue is a sorted list, whatever is pushed when: also what lies before
 // the slot that pop has looked ahead to, and before what was popped last.
 func TestTheQueueIsASortedList(t *testing.T) {
+	testtier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		var q queue
 		q.init(rapid.Uint64().Draw(t, "ties"))
@@ -180,6 +182,7 @@ func TestTheQueueLooksAhead(t *testing.T) {
 // Very many items of one slot come in order: at one instant, from one origin, and
 // between others.
 func TestTheQueueSortsLargeSlots(t *testing.T) {
+	testtier.Long(t)
 	var q queue
 	q.init(1)
 	var list []item

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -317,6 +318,7 @@ func (m *mutable) mutate(t *rapid.T) {
 
 // Whatever a state was compared with, and how, its changes are those between its last two values.
 func TestNoChangeIsMissed(t *testing.T) {
+	testtier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m, states, copies := &mutable{}, []any{}, []any{}
 		for range rapid.IntRange(2, 40).Draw(t, "steps") {
@@ -359,6 +361,7 @@ func TestVerbalStatesAreNotStale(t *testing.T) {
 
 // What is looked at of a map with large values does not depend on its order.
 func TestLargeValuesInMaps(t *testing.T) {
+	testtier.Long(t)
 	type large struct {
 		Number int
 		Texts  [][][]string

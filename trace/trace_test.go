@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -102,6 +103,7 @@ func TestRoundTrip(t *testing.T) {
 
 // The same steps make the same bytes, whatever was written before.
 func TestBytesAreCanonical(t *testing.T) {
+	testtier.Long(t)
 	record := func(until clock.Time) []byte {
 		var file fileBuffer
 		r, err := trace.NewRecorder(&file, header)

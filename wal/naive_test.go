@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/wal"
 )
@@ -146,6 +147,7 @@ func live(open func(sim.Disk) simple) (sum tally) {
 
 // TestNaive shows what each precaution is for: without it, the disk finds the mistake.
 func TestNaive(t *testing.T) {
+	testtier.Long(t)
 	none := live(naive{}.open)
 	assert.Zero(t, none, "one file, with checksums, cut and synced whole, is a correct log")
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/wal"
 )
@@ -88,6 +89,7 @@ func text(lsn uint64) string { return fmt.Sprintf("record %0*d", lsn*37%200, lsn
 // TestWorld: in a world that crashes the node before, in and behind its effects and syncs, what it said to be durable is
 // found by its next incarnation, and nothing beyond what it had written.
 func TestWorld(t *testing.T) {
+	testtier.Long(t)
 	lost := 0
 	for seed := range uint64(25) {
 		run := func() (hash uint64) {

@@ -77,6 +77,7 @@ func TestGoFlagsAreHonoured(t *testing.T) {
 
 // A downloaded module with files for Linux gets a replace directive, which must go into the file that the go command reads.
 func TestModfileWithADownloadedModule(t *testing.T) {
+	testtier.Long(t)
 	dir := unpack(t, "flags")
 	app := filepath.Join(dir, "app")
 	publish(t, filepath.Join(dir, "fork"), "example.com/lib", "v1.0.0")

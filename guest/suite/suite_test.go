@@ -66,6 +66,7 @@ func TestTestsFindWhatTheyNeed(t *testing.T) {
 }
 
 func TestASeedRepeatsAllTests(t *testing.T) {
+	testtier.Long(t)
 	s := bank(t, "Withdraw|Server|Subtests|Chance|Starts")
 	first := s.Run(1)
 	orders := map[string]bool{}
@@ -105,6 +106,7 @@ func TestSomeOrdersShowAMistake(t *testing.T) {
 }
 
 func TestReports(t *testing.T) {
+	testtier.Long(t)
 	r := bank(t, "Subtests", "FAIL=b/c").Run(1)
 	assert.Regexp(t, `^--- FAIL: TestSubtests \(0\.00s\)  seed=1
     bank_test\.go:\d+: above
@@ -126,6 +128,7 @@ func TestReports(t *testing.T) {
 }
 
 func TestNoRunOutlivesALoopThatStopsEarly(t *testing.T) {
+	testtier.Long(t)
 	s := bank(t, ".")
 	var begun atomic.Int64
 	s.Begins = func(string) { begun.Add(1) }
@@ -139,6 +142,7 @@ func TestNoRunOutlivesALoopThatStopsEarly(t *testing.T) {
 }
 
 func TestATimeoutShowsTheGoroutinesThatMatter(t *testing.T) {
+	testtier.Long(t)
 	var reports []string
 	for r := range bank(t, "Waits", "WAIT=1").Runs(slices.Values([]uint64{1, 2}), 1) {
 		reports = append(reports, r.Report())

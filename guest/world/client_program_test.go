@@ -55,6 +55,7 @@ func TestAClientProgramIsCheckedAndShrunk(t *testing.T) {
 }
 
 func TestPinsLeaveTheClientProgramAlone(t *testing.T) {
+	testtier.Long(t)
 	w := mustReadText(t, "program: .\nnodes: 1\n"+linesClient)
 	w.Folder, w.With = "testdata/lines", []string{"absent:v1.0.0"}
 	_, err := w.Scenario(t.Context(), os.Stderr)
@@ -64,6 +65,7 @@ func TestPinsLeaveTheClientProgramAlone(t *testing.T) {
 }
 
 func TestFaultsStrikeTheClientMachine(t *testing.T) {
+	testtier.Long(t)
 	s, struck := openLines(t, "", linesClient+"\n  faults: [crash, kill, pause, isolate]"), int64(0)
 	for seed := range uint64(6) {
 		r := s.RunSeed(seed, harness.Options{})
@@ -74,12 +76,14 @@ func TestFaultsStrikeTheClientMachine(t *testing.T) {
 }
 
 func TestTheClientMachineIsNoPeerOfASingleServer(t *testing.T) {
+	testtier.Long(t)
 	tally := sweepSeeds(t, openLines(t, "", linesClient+"\n  faults: [pause]"), 2)
 	assert.Empty(t, summaries(tally))
 	assert.True(t, tally.AsExpected())
 }
 
 func TestTheClientProgramPerformsActions(t *testing.T) {
+	testtier.Long(t)
 	s := openLines(t, "", linesClient+"\noperators: {compact: {client: true}}\noutput: [{match: 'operator: compact n1 through n1', fact: Compacted}]")
 	var succeeded, printed int64
 	for seed := range uint64(4) {

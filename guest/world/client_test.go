@@ -14,6 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -23,6 +24,7 @@ func reformat(format func(value string) string) func(sim.NodeID) sim.Node {
 }
 
 func TestValuesAreFoundInResponses(t *testing.T) {
+	testtier.Long(t)
 	revision := 0
 	asJSON := func(value string) string {
 		revision++
@@ -125,6 +127,7 @@ func redirectWrites(status int, location string) func(sim.NodeID) sim.Node {
 }
 
 func TestClientsFollowRedirects(t *testing.T) {
+	testtier.Long(t)
 	w := mustReadText(t, strings.Replace(clients, "nodes: 1", "nodes: 3", 1)+"    put: PUT /{key}\n    get: GET /{key}")
 	for status, location := range map[int]string{301: "http://n1", 302: "http://N1:80", 307: "http://10.0.0.1", 308: "//n1"} {
 		r := runWithoutFaults(w, redirectWrites(status, location))

@@ -27,6 +27,7 @@ func TestAMissingDirectorySyncNeedsPOSIX(t *testing.T) {
 }
 
 func TestAFindingThatAlsoFailsUnderExt4SaysSo(t *testing.T) {
+	testtier.Long(t)
 	const spec = "args: -commit-delay 300ms -skip-start-sync\nfilesystem: "
 	for rules, want := range map[string]bool{posixRules: true, ext4Rules: false} {
 		s := openStore(t, spec+rules)

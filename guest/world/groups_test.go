@@ -104,12 +104,14 @@ func TestGroupsStartInOrderAndFindEachOther(t *testing.T) {
 }
 
 func TestADependencyThatNeverGetsReady(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, fmt.Sprintf(tiers, "0s", "{port: 81}")+"recovery: 5s")
 	r, _ := runLogged(t, s, planOf(s))
 	assert.Contains(t, r.Detail, "app1 has not started, because the group store never became ready: store1 has not listened on port 81")
 }
 
 func TestGroupsHaveTheirOwnFaults(t *testing.T) {
+	testtier.Long(t)
 	space := mustReadText(t, `
 program: .
 output: [{match: leads, role: leader}]
@@ -146,6 +148,7 @@ groups:
 }
 
 func TestRolesAndFaultsOfAllNodesRespectExemptions(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, "independent_nodes: true\ngroups:\n  a: {}\n  b: {faults: none, output: [{match: ready, role: leader}]}")
 	p := planOf(s, nemesis.Crash{Target: nemesis.Target{Role: "b.leader"}}, nemesis.Crash{Target: nemesis.Target{All: true}})
 	for i := range p.Faults {
@@ -157,6 +160,7 @@ func TestRolesAndFaultsOfAllNodesRespectExemptions(t *testing.T) {
 }
 
 func TestSettingsAreDrawnAndShrunk(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, `
 nodes: 1
 args: -batch {batch} -warm-up {pause} -status {status}

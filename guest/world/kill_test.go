@@ -13,6 +13,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -67,6 +68,7 @@ func interruptCommit(s *harness.Scenario, fault nemesis.Fault) nemesis.Plan {
 }
 
 func TestOnlyAKillShowsThatUnsyncedDataIsServed(t *testing.T) {
+	testtier.Long(t)
 	correct, buggy := openStore(t, "args: -commit-delay 300ms"), openStore(t, "args: -commit-delay 300ms -skip-start-sync")
 	run := func(s *harness.Scenario, fault nemesis.Fault) harness.Result {
 		return s.Run(interruptCommit(s, fault), harness.Options{})
@@ -138,6 +140,7 @@ func TestAMinorityMayStayKilled(t *testing.T) {
 
 // The supervisor must start a killed program again, however short the fault is, and also if it waits for a boot after an exit.
 func TestAKilledProgramStartsAgain(t *testing.T) {
+	testtier.Long(t)
 	for _, restart := range []string{"", "restart: boot"} {
 		s := openStore(t, restart)
 		for _, window := range []time.Duration{time.Nanosecond, time.Millisecond, 1500 * time.Millisecond} {
@@ -153,6 +156,7 @@ func TestAKilledProgramStartsAgain(t *testing.T) {
 
 // A put syncs its temporary file, renames it, and syncs twice more. Only a kill between these leaves a value that is not durable.
 func TestAKillCanWaitForASync(t *testing.T) {
+	testtier.Long(t)
 	s := openStore(t, "args: -skip-start-sync")
 	for sync, want := range map[int]checkers.Verdict{1: checkers.Valid, 2: checkers.Invalid, 9: checkers.Valid} {
 		p := interruptCommit(s, Kill{Target: firstNode, BeforeSync: sync})
@@ -170,6 +174,7 @@ func TestAKillCanWaitForASync(t *testing.T) {
 
 // With restart: boot, a spec says that its program must not see the page cache after a failed sync.
 func TestAProgramKilledInAFailingSyncWaitsForTheBoot(t *testing.T) {
+	testtier.Long(t)
 	s := openStore(t, "restart: boot")
 	p := s.Calm(1,
 		nemesis.Event{At: 500 * time.Millisecond, Until: 2500 * time.Millisecond, Fault: nemesis.SyncError{Target: firstNode, Rate: sim.Million}},
@@ -193,6 +198,7 @@ func openReadMostlyStore(t *testing.T, spec string) *harness.Scenario {
 }
 
 func TestDrawnKillsFindThatUnsyncedDataIsServed(t *testing.T) {
+	testtier.Long(t)
 	s := openReadMostlyStore(t, "args: -skip-start-sync")
 	s.Space.Faults = slices.DeleteFunc(s.Space.Faults, func(k nemesis.FaultKind) bool { return k.Kind != "kill" })
 	s.Space.Faults[0].Share = sim.Million
@@ -202,6 +208,7 @@ func TestDrawnKillsFindThatUnsyncedDataIsServed(t *testing.T) {
 }
 
 func TestAKillIsAimedAtAnEvent(t *testing.T) {
+	testtier.Long(t)
 	s := openStore(t, "args: -skip-start-sync")
 	var failed *harness.Result
 	for skip := 0; skip < 8 && failed == nil; skip++ {
@@ -220,6 +227,7 @@ func TestAKillIsAimedAtAnEvent(t *testing.T) {
 }
 
 func TestACrashHitsAProgramsSync(t *testing.T) {
+	testtier.Long(t)
 	s := openStore(t, "")
 	for _, point := range []sim.SyncPoint{sim.BeforeSync, sim.InsideSync, sim.AfterSync} {
 		for anySync, want := range map[bool]sim.Outcome{false: sim.OK, true: sim.Info} {

@@ -37,6 +37,7 @@ operators:
 func act(action string, id sim.NodeID) Operate { return Operate{nemesis.Target{Node: id}, action} }
 
 func TestMembersJoinLeaveAndAreReplaced(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, operated)
 	r, lines := runLogged(t, s, planOf(s, act("replace", 2), act("join", 4), act("remove", 1), act("learn", 5), act("promote", 5),
 		act("snapshot", 3), act("reload", 2)))
@@ -52,6 +53,7 @@ func TestMembersJoinLeaveAndAreReplaced(t *testing.T) {
 }
 
 func TestRemovalsLeaveAQuorumOfVoters(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, operated)
 	r, _ := runLogged(t, s, planOf(s, act("learn", 4), act("remove", 1), act("remove", 2), act("replace", 2), act("remove", 4)))
 	assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
@@ -60,6 +62,7 @@ func TestRemovalsLeaveAQuorumOfVoters(t *testing.T) {
 }
 
 func TestDemotionsLeaveAQuorumOfVoters(t *testing.T) {
+	testtier.Long(t)
 	const demote = `  demote: {request: "POST /demote/{name}", port: 80, effect: demote}`
 	for status, promotions := range map[string]int{"404": 1, "500": 0} { // 500 leaves the demotion in doubt
 		s := openFleet(t, strings.Replace(operated, "404", status, 1)+demote)
@@ -71,6 +74,7 @@ func TestDemotionsLeaveAQuorumOfVoters(t *testing.T) {
 }
 
 func TestARemovalInDoubtDelaysTheJoin(t *testing.T) {
+	testtier.Long(t)
 	for status, delayed := range map[string]bool{"404": false, "500": true} {
 		s := openFleet(t, strings.Replace(operated, "404", status, 1))
 		p := planOf(s, act("replace", 2))
@@ -83,6 +87,7 @@ func TestARemovalInDoubtDelaysTheJoin(t *testing.T) {
 }
 
 func TestAReplacementAfterOtherChangesRejoinsOnceFaultsAreOver(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, operated)
 	p := planOf(s, act("join", 4), act("replace", 2))
 	r, _ := runLogged(t, s, p)
@@ -92,6 +97,7 @@ func TestAReplacementAfterOtherChangesRejoinsOnceFaultsAreOver(t *testing.T) {
 }
 
 func TestAChangeThatNeverCompletesIsAViolation(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, strings.Replace(operated, "n3: {}", "n3: {args: -status 500}", 1))
 	r, _ := runLogged(t, s, planOf(s, act("join", 4)))
 	assert.Equal(t, `eventually "membership changes complete"`, r.Property)
@@ -100,6 +106,7 @@ func TestAChangeThatNeverCompletesIsAViolation(t *testing.T) {
 }
 
 func TestAJoinInDoubtIsConfirmedByItsSubject(t *testing.T) {
+	testtier.Long(t)
 	for status, want := range map[string]checkers.Verdict{"500": checkers.Valid, "404": checkers.Invalid} {
 		s := openFleet(t, strings.NewReplacer("n3: {}", "n3: {args: -status "+status+"}", ", start: after", "").Replace(operated))
 		r, _ := runLogged(t, s, planOf(s, act("join", 4))) // only n4 accepts requests, as if it had been elected
@@ -108,6 +115,7 @@ func TestAJoinInDoubtIsConfirmedByItsSubject(t *testing.T) {
 }
 
 func TestASweepTellsOfActionsThatNeverSucceed(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, operated)
 	r, _ := runLogged(t, s, planOf(s, act("snapshot", 1)))
 	remarks := slices.DeleteFunc(s.RemarksOn(&r), func(r harness.Remark) bool { return strings.HasSuffix(r.Summary, "was never attempted") })
@@ -117,6 +125,7 @@ func TestASweepTellsOfActionsThatNeverSucceed(t *testing.T) {
 }
 
 func TestMaxCountBoundsTheActionsOfAPlan(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, operated+"  rotate: {signal: USR1, max_count: 8}")
 	most := map[string]int{}
 	for seed := range uint64(100) {

@@ -52,6 +52,7 @@ func TestALostUpdateShrinksToItsSwitch(t *testing.T) {
 }
 
 func TestACorrectCounterSurvivesPreemption(t *testing.T) {
+	testtier.Long(t)
 	s := openCounter(t, "correct")
 	assert.Nil(t, findViolation(s, 30))
 

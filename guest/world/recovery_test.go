@@ -9,11 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
 // The workload exits once n1 listens, which it does when it has read what n2 wrote in a partition. Only TCP's retransmission delivers that.
 func TestRecoveryAllowsForTCPBackoff(t *testing.T) {
+	testtier.Long(t)
 	open := func(n1 string) *harness.Scenario {
 		w := mustReadText(t, `
 program: .

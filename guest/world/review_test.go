@@ -76,6 +76,7 @@ output:
 }
 
 func TestAPanicIsOneFindingPerStack(t *testing.T) {
+	testtier.Long(t)
 	const prefix = `^always "no program panics": panic in `
 	for args, want := range map[string][]string{
 		"once panic":                       {`main\.panicAtRandomDepth \(main\.go:\d+\), stack [0-9a-f]{8}$`},
@@ -98,6 +99,7 @@ func TestAPanicIsOneFindingPerStack(t *testing.T) {
 }
 
 func TestAnExitIsNoPanic(t *testing.T) {
+	testtier.Long(t)
 	assert.Empty(t, signatures(sweepHabits(t, "nodes: 1\nargs: [once, 'print=panic: recovered', print=usage, exit=2]", 3)))
 }
 
@@ -128,11 +130,13 @@ func TestPanicsCanBeAllowed(t *testing.T) {
 }
 
 func TestAWrongPortIsNamed(t *testing.T) {
+	testtier.Long(t)
 	tally := sweepHabits(t, "nodes: 1\nargs: 'listen=:81'\nrecovery: 5s\nclients: {port: 80, operations: {put: PUT /}}", 1)
 	assert.Contains(t, tally.Scenario.RunSeed(1, harness.Options{}).Detail, "(clients.port is 80, and it listens on 81)")
 }
 
 func TestRecoveredPanicsAreReported(t *testing.T) {
+	testtier.Long(t)
 	tally := sweepHabits(t, "nodes: 1\nargs: ['print=http: panic serving 10.0.0.2:4711: index 3 out of range']", 1)
 	assert.True(t, tally.AsExpected())
 	require.Equal(t, []string{"recovered panics"}, summaries(tally))
@@ -178,6 +182,7 @@ func TestOperationsThatCheckNothingAreReported(t *testing.T) {
 }
 
 func TestDifferentErrorsAreDifferentFindings(t *testing.T) {
+	testtier.Long(t)
 	const same = "2000/01/01 00:00:%02d.123 n%d: key %c: lost v%[1]d at 0x%[1]x"
 	assert.Equal(t, "key #: lost # at #", symptomOf(fmt.Sprintf(same, 17, 1, 'a')))
 	assert.Equal(t, symptomOf(fmt.Sprintf(same, 17, 1, 'a')), symptomOf(fmt.Sprintf(same, 5, 3, 'c')))
@@ -192,6 +197,7 @@ func TestDifferentErrorsAreDifferentFindings(t *testing.T) {
 }
 
 func TestLinkerFlagsReachTheProgram(t *testing.T) {
+	testtier.Long(t)
 	tally := sweepHabits(t, "nodes: 1\nargs: print-version\nldflags: -s -X main.version=beta\noutput: [{match: ^version, never: quiet}]", 1)
 	assert.Equal(t, []string{`always "quiet": version beta`}, signatures(tally))
 }

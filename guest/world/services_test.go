@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -63,6 +64,7 @@ func (n *sinkNode) Receive(_ sim.Env, from sim.NodeID, msg sim.Message) { n.serv
 func (n *sinkNode) Timeout(_ sim.Env, t sim.Timer)                      { n.server.Timeout(t) }
 
 func TestProgramsReachAService(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, "nodes: 2\nargs: -peers {store:{name}} -look-up a.b.store\nservices: {store: {kind: sink, nodes: 2}}")
 	r, lines := runLogged(t, s, planOf(s))
 	assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
@@ -81,6 +83,7 @@ func TestProgramsReachAService(t *testing.T) {
 }
 
 func TestAnUnusedServiceFailsTheSweep(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, "nodes: 1\nservices: {sink: }")
 	r, _ := runLogged(t, s, planOf(s))
 	remarks := s.RemarksOn(&r)

@@ -63,6 +63,7 @@ func TestThePlanBeginsWithSetupComplete(t *testing.T) {
 }
 
 func TestASetupThatNeverCompletesFails(t *testing.T) {
+	testtier.Long(t)
 	for spec, want := range map[string]string{
 		"":                                       `^after 2m0s without faults: no program has called lifecycle.SetupComplete`,
 		"args: 90s\nfaults: {setup_timeout: 1m}": `^after 1m0s without faults: no program`,

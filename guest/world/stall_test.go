@@ -78,6 +78,7 @@ func TestAStallNeedsItsEvent(t *testing.T) {
 }
 
 func TestSeedsWithoutStallsKeepTheirPlans(t *testing.T) {
+	testtier.Long(t)
 	plain := (&World{Name: "x", Nodes: Count(3)}).faultSpace()
 	space := (&World{Name: "x", Nodes: Count(3), Faults: Faults{With: []string{"stall"}}}).faultSpace()
 	stalled := 0

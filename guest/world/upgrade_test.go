@@ -56,6 +56,7 @@ func TestOnlyARollbackFindsAFormatThatTheOldVersionCannotRead(t *testing.T) {
 }
 
 func TestUpgradesReachNodesThatAreDownOrIgnoreSIGTERM(t *testing.T) {
+	testtier.Long(t)
 	s := openFleet(t, "nodes: {a: {args: -stubborn}, b: {}}\nupgrade: {args: -batch 2}")
 	p := planOf(s, Upgrade{1, 2}, nemesis.Crash{Target: nemesis.Target{Node: 2}}, Upgrade{2, 2})
 	p.Faults[1].Until = p.Faults[2].At + time.Second

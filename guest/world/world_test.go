@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -105,6 +106,7 @@ func serve(s store, every int, wrong func(status int, text string) (int, string)
 }
 
 func TestClientsJudgeServers(t *testing.T) {
+	testtier.Long(t)
 	right := func(status int, text string) (int, string) { return status, text }
 	for name, c := range map[string]struct {
 		operations map[string]Request
@@ -140,6 +142,7 @@ func TestClientsJudgeServers(t *testing.T) {
 
 // A server that is cut off for good may take each write, and never learn what became of it. The cluster is not to blame while others serve.
 func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
+	testtier.Long(t)
 	w := &World{Name: "cut off", Program: "-", Nodes: Count(2), Clients: Clients{Port: 80, Operations: map[string]Request{"put": {Method: "PUT", Path: "/{key}"}}}}
 	require.NoError(t, w.Check())
 	fails := serve(store{}, 1, func(int, string) (int, string) { return http.StatusInternalServerError, "" })
@@ -191,6 +194,7 @@ func TestAClusterHasAllOfItsCalm(t *testing.T) {
 }
 
 func TestNobodyLeadsWithoutAMajority(t *testing.T) {
+	testtier.Long(t)
 	lines := []Line{{Match: Pattern{regexp.MustCompile("I lead")}, Never: "nobody leads alone", Excuse: "majority"}}
 	for first, want := range map[string]checkers.Verdict{"alone": checkers.Invalid, "n2:7000": checkers.Valid} {
 		nodes := []Node{{Name: "n1", Args: Words{first}}, {Name: "n2", Args: Words{"n3:7000"}}, {Name: "n3", Args: Words{"n1:7000"}}}
@@ -206,6 +210,7 @@ func TestNobodyLeadsWithoutAMajority(t *testing.T) {
 
 // The wait for all programs makes progress as long as one comes up, so that for the workload ends before it.
 func TestWhoWaitsInVainIsToldOfAProgramThatDoesNotRun(t *testing.T) {
+	testtier.Long(t)
 	for want, args := range map[string]Words{
 		`\): n2's program exited \d+ times, most recently with code 2: panic: .*index out of range.*; its last output: I lead\ncommand line: leader$`: nil,
 		`\): n2's program exited \d+ times, most recently with code 1: .*cannot lead; its last output: I lead\ncommand line: leader fails$`:           {"fails"},

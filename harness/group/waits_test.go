@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -67,6 +68,7 @@ func TestWhatOperationsWaitFor(t *testing.T) {
 
 // A quorum is enough, whatever the others suffer for ever.
 func TestACoreIsLive(t *testing.T) {
+	testtier.Long(t)
 	faults := map[string]func(core []sim.NodeID, id sim.NodeID) nemesis.Fault{
 		"crash": func(_ []sim.NodeID, id sim.NodeID) nemesis.Fault {
 			return nemesis.Crash{Target: node(id), Sync: sim.InsideSync}

@@ -72,6 +72,7 @@ func TestAssertionsFailTheirTests(t *testing.T) {
 }
 
 func TestUnmetAssertionsAreListed(t *testing.T) {
+	testtier.Long(t)
 	_, summary := testMixed(t, 0)
 	assert.Regexp(t, `^ok .*
       assertion Sometimes "somebody is rich" never held
@@ -93,6 +94,7 @@ func TestCrashesSpareBystanders(t *testing.T) {
 }
 
 func TestJSONAndJUnitAgree(t *testing.T) {
+	testtier.Long(t)
 	file := filepath.Join(t.TempDir(), "report.xml")
 	var stdout, stderr strings.Builder
 	code, err := runTest([]string{"./testdata/mixed", "--env", "CASE=assert", "-json", "--junit", file}, &stdout, &stderr)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -80,6 +81,7 @@ func hasOrder(rest []*sim.Op, state map[string]object) bool {
 }
 
 func TestSequentialAgainstAllOrders(t *testing.T) {
+	testtier.Long(t)
 	for _, d := range dataTypes {
 		t.Run(d.name, rapid.MakeCheck(func(t *rapid.T) {
 			for range 10 {

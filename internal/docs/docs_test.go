@@ -110,6 +110,7 @@ var (
 )
 
 func TestReferences(t *testing.T) {
+	testtier.Long(t)
 	there := map[string]bool{}
 	note := func(code string) {
 		for _, m := range testFunc.FindAllStringSubmatch(code, -1) {

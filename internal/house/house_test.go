@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/simtest"
 )
 
@@ -187,6 +188,7 @@ const (
 )
 
 func TestImportsKeepTheRules(t *testing.T) {
+	testtier.Long(t)
 	imports, err := readImports(root)
 	require.NoError(t, err)
 	for _, i := range imports {

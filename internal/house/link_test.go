@@ -7,10 +7,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 // TestNobodyCompilesWhatOnlyToolsNeed looks at all that packages need, directly or not: a user waits for each of them.
 func TestNobodyCompilesWhatOnlyToolsNeed(t *testing.T) {
+	testtier.Long(t)
 	for _, test := range []struct{ packages, never string }{
 		{"harness", module + "models/ " + module + "scenarios"},
 		{"harness sim checkers", "gonum.org/ github.com/chromedp/ go/types golang.org/x/tools/ net/http github.com/tetratelabs/"},

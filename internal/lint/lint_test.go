@@ -89,6 +89,7 @@ func TestRulesHaveExamples(t *testing.T) {
 
 // TestUsesExist guards the table against slips of the pen: a name that no package has would forbid nothing.
 func TestUsesExist(t *testing.T) {
+	testtier.Long(t)
 	var named []string
 	for _, u := range uses {
 		if standard(u) {
@@ -124,6 +125,7 @@ func TestUsesExist(t *testing.T) {
 func standard(u use) bool { return !strings.Contains(u.pkgs, ".") }
 
 func TestOutsideModule(t *testing.T) {
+	testtier.Long(t)
 	dir := module(t, map[string]string{
 		"go.mod":           mod + "\nrequire golang.org/x/exp v0.0.0\n\nreplace golang.org/x/exp => ./exp\n",
 		"exp/go.mod":       "module golang.org/x/exp\n\ngo 1.26\n",
@@ -177,6 +179,7 @@ func TestLineDirectivesMoveNothing(t *testing.T) {
 }
 
 func TestCannotJudge(t *testing.T) {
+	testtier.Long(t)
 	var many strings.Builder
 	many.WriteString("package a\n\n")
 	for i := range 8 {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 const calculator = `package main
@@ -46,6 +48,7 @@ func main() {
 `
 
 func TestASwitchTurnsOnOneMutant(t *testing.T) {
+	testtier.Long(t)
 	mutant := func(name string, edits ...edit) *Mutant { return &Mutant{Name: name, file: "main.go", edits: edits} }
 	forget, subtract := edit{"\tb.value = value\n", ""}, edit{"\t\ttotal += n\n", "\t\ttotal -= n\n"}
 	switchable := []*Mutant{

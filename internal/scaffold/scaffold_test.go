@@ -96,6 +96,7 @@ func TestSpecs(t *testing.T) {
 }
 
 func TestChoiceOfProgram(t *testing.T) {
+	testtier.Long(t)
 	const server = `net.Listen("tcp", ":7000")`
 	readSpec := func(dir string) string {
 		text, err := os.ReadFile(filepath.Join(dir, "seedbed.yaml"))

@@ -160,6 +160,7 @@ func TestLookingDoesNotChangeARun(t *testing.T) {
 }
 
 func TestALivenessFailureShowsTheBlockedGoroutines(t *testing.T) {
+	testtier.Long(t)
 	s := openSpec(t, "testdata/hang/seedbed.yaml")
 	result := s.RunSeed(1, harness.Options{})
 	failure, err := s.Confirm(&result)

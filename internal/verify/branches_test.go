@@ -129,6 +129,7 @@ func TestAModelIsDoomedByOneOfItsFaults(t *testing.T) {
 }
 
 func TestAModelIsDoomedByItsOwnDraw(t *testing.T) {
+	testtier.Long(t)
 	s := planted(func(p *sim.Proc, r *harness.Run, _ int) bool {
 		return p.Rand().IntN(10) == 0 && time.Duration(r.World.Now()) == 3300*time.Millisecond
 	})

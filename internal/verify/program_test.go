@@ -74,6 +74,7 @@ func TestABugOfAProgramSurvivesALogLineButNotItsFix(t *testing.T) {
 }
 
 func TestABranchOfAProgramKeepsItsPrefix(t *testing.T) {
+	testtier.Long(t)
 	s := program(t, "fixed")
 	for seed := uint64(1); seed <= 3; seed++ {
 		assert.Positive(t, checkPrefixes(t, s, s.Plan(seed)))
@@ -83,6 +84,7 @@ func TestABranchOfAProgramKeepsItsPrefix(t *testing.T) {
 // The program draws from math/rand, which its runtime seeded at the start. So the chance is low before the draw only if a branch
 // reseeds the runtime.
 func TestAProgramIsDoomedByItsOwnDraw(t *testing.T) {
+	testtier.Long(t)
 	s := program(t, "gamble")
 	for seed := uint64(1); seed <= 200; seed++ {
 		p := s.Plan(seed)
@@ -96,6 +98,7 @@ func TestAProgramIsDoomedByItsOwnDraw(t *testing.T) {
 }
 
 func TestAProgramIsDoomedByACrash(t *testing.T) {
+	testtier.Long(t)
 	s := program(t, "buggy")
 	for seed := uint64(1); seed <= 50; seed++ {
 		p := s.Calm(1, crashAt(2*time.Second))

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/schedule"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios"
@@ -72,6 +73,7 @@ func TestJitterFindsAWindowThatHasMoved(t *testing.T) {
 }
 
 func TestOtherSchedulesOfACorrectModelPass(t *testing.T) {
+	testtier.Long(t)
 	s, err := scenarios.Catalogue().Find("raft/kv")
 	require.NoError(t, err)
 	for seed := uint64(1); seed <= 5; seed++ {

@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -239,6 +240,7 @@ func renewingSystem(bug string) system {
 }
 
 func TestCorrectSystemsAreValid(t *testing.T) {
+	testtier.Long(t)
 	systems := []system{
 		{models: "keys list-append set bank queue lock"},
 		{models: "keys", level: "eventual", bug: "lags"},

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -319,6 +320,7 @@ func TestRumorBackup(t *testing.T) {
 
 // Over any topology that is connected, and with any way of losing interest, backups bring every rumor to all.
 func TestRumorsReachAll(t *testing.T) {
+	testtier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		topology, n := anyTopology(t, 40)
 		c := &RumorConfig{

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -47,6 +48,7 @@ func busy() Config {
 
 // Whatever happens, each worker, place and answer that is counted is there.
 func TestTheBooksBalance(t *testing.T) {
+	testtier.Long(t)
 	for seed := range uint64(20) {
 		w, s := start(t, seed, busy())
 		troubles := sim.NewStream(seed, "troubles")

@@ -7,11 +7,13 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
 // What a demonstration is about is what it takes: the volume as it should be survives the same plans.
 func TestDemonstrationsHaveTheirCause(t *testing.T) {
+	testtier.Long(t)
 	for _, demonstration := range []*harness.Scenario{threeOfSix, unfenced} {
 		failed := 0
 		for seed := uint64(1); seed <= 20; seed++ {

@@ -5,9 +5,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func TestStrategiesShareOnlyEqualPlans(t *testing.T) {
+	testtier.Long(t)
 	scenario, err := bug{Scenario: "disk/wal", HandAimed: true}.openScenario(t.Context(), "", false)
 	require.NoError(t, err)
 	const seeds = 40

@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 	"github.com/seedbed-sim/seedbed/internal/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -126,6 +127,7 @@ var loseAll = disksim.Config{Crash: []disksim.Mode{disksim.LoseAll}}
 
 // TestNamesAfterACrash lists all that a crash may leave. Each script starts with the durable files d/ and log.
 func TestNamesAfterACrash(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct{ name, script, ext4, posix string }{
 		{"fsync of a new file", "create f; fsync f", "f", "|f"},
 		{"fdatasync of a new file", "create f; fdatasync f", "f", "|f"},

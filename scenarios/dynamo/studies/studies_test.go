@@ -67,6 +67,7 @@ func TestVirtualNodesSpreadKeys(t *testing.T) {
 }
 
 func TestWhoJoinsTakesItsShare(t *testing.T) {
+	testtier.Long(t)
 	r := all.Run(t, "dynamo/balance", 100, "--nodes", "5,20", "--tokens", "16", "--keys", "5000")
 	for i, share := range []float64{100. / 6, 100. / 21} {
 		moves, theory := r.Rows[i].Values[3], r.Rows[i].Values[4]

@@ -95,6 +95,7 @@ func TestRoundsFollowTheLaws(t *testing.T) {
 
 // Near partners spare the middle link: uniform choices load it by the number of sites, an exponent of 2 by its logarithm.
 func TestSpatialSparesTheMiddle(t *testing.T) {
+	testtier.Long(t)
 	r := all.Run(t, "gossip/spatial", 10, "--sites", "100,1000", "--exponent", "0,2")
 	uniform, near := r.Rows[1].Values[0].Mean/r.Rows[0].Values[0].Mean, r.Rows[3].Values[0].Mean/r.Rows[2].Values[0].Mean
 	assert.InDelta(t, 10, uniform, 1)

@@ -28,6 +28,7 @@ func swimMeans(t *testing.T, seeds uint64, column string, flags ...string) map[s
 
 // Lifeguard was made for this: members that are paused take others for dead.
 func TestLifeguardLowersFalsePositives(t *testing.T) {
+	testtier.Long(t)
 	for _, column := range []string{"false", "among healthy"} {
 		m := swimMeans(t, 4, column, "--members", "32")
 		require.Zero(t, m["swim"][0])

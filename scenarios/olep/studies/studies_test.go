@@ -52,6 +52,7 @@ func TestOneFeeLogIsAKnee(t *testing.T) {
 
 // Hot accounts keep their own partitions busy; the others have time left.
 func TestHotAccountsAreApart(t *testing.T) {
+	testtier.Long(t)
 	m := measured.Means(all.Run(t, "olep/scaling", 1, "--variant", "hot", "--partitions", "20"))
 	hot, others := m["hot: hot ones 20"], m["hot: others 20"]
 	require.InEpsilon(t, m["hot 20"][decided], hot[decided]+others[decided], 1e-9)

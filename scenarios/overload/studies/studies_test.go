@@ -31,6 +31,7 @@ func TestQueuesAreAsInTheory(t *testing.T) {
 
 // The same load has another result after a surge, unless retries have a budget.
 func TestHysteresis(t *testing.T) {
+	testtier.Long(t)
 	m := measured.Means(all.Run(t, "overload/hysteresis", 3, "--loads", "20,80"))
 	for _, row := range []string{"none 20 before", "none 20 after", "budget 20 after"} {
 		assert.InDelta(t, 20, m[row][0], 2, row)
