@@ -32,8 +32,9 @@ and symptom) occurs now with how often it did. Any edit changes a real program's
 little. Each schedule has another root seed, and every second one also shifts the faults in time.
 
 If all pass, the edit may only have moved the bug. So verify then runs variants of the plan, whose faults wait for other
-syncs, events and times, and fresh seeds with the same kinds of faults. For a finding of crashes or explore it repeats the
-search. "Fixed" also needs evidence that the property was checked, and that the plan's faults took effect.
+syncs, events and times, fresh seeds with the same kinds of faults, and a sweep of up to 300 seeds. For a finding of
+crashes or explore it repeats the search. "Fixed" also needs evidence that the property was checked, and that the plan's
+faults took effect.
 
 The earlier rate is in the file: shrink measures it, and --record adds it. Record it before you fix the bug. If the plan's
 own schedule no longer fails, --record also replaces it by one that does. If the file names no failure, the first one that
@@ -77,6 +78,7 @@ error; 3 the failure is not deterministic; 4 cannot tell: evidence is missing, o
 			o.Schedules = v.plan.Baseline.Schedules // or else it would grow with each recording
 		}
 		o.Schedules, o.Match, o.Workers = cmp.Or(schedules.value, o.Schedules), match.value, workers.value
+		o.Sweep = !schedules.given || schedules.value >= verify.ProgramSchedules
 		if jitter.given {
 			o.Jitter = jitter.value
 		}
@@ -156,9 +158,9 @@ func (v *verifier) run(o verify.Options) (err error) {
 	return nil
 }
 
-// concernsPlan is false for an unrelated bug that only a fresh seed has met.
+// concernsPlan is false for an unrelated bug that only the plan of another seed has met.
 func (v *verifier) concernsPlan(o verify.Other) bool {
-	return o.Method != verify.FreshSeeds || o.First.Property == v.report.Now.Property
+	return o.Method != verify.FreshSeeds && o.Method != verify.SweptSeeds || o.First.Property == v.report.Now.Property
 }
 
 // warnIfFragile follows the saving of a plan that may become a regression test.

@@ -27,6 +27,7 @@ const (
 	Explored    Method = "explored schedules"
 	Variants    Method = "variants"
 	FreshSeeds  Method = "fresh seeds"
+	SweptSeeds  Method = "swept seeds"
 )
 
 // Search counts the runs of one method.
@@ -42,6 +43,11 @@ const (
 	minSearchRuns = 20
 	// batchSize is the number of runs after which a search may stop. It is fixed, so that reports do not depend on the workers.
 	batchSize = 10
+
+	// The closing sweep misses a failure of one seed in 100 with a probability of 5 %. Steps bound its cost, and unlike time they
+	// are the same on every machine.
+	maxSweptSeeds = 300
+	maxSweptSteps = 4_000_000
 )
 
 // Check decides whether a plan's failure is fixed. It runs the plan's schedules. If they pass, an edit may only have moved the bug
@@ -58,7 +64,8 @@ func Check(ctx context.Context, s *harness.Scenario, p nemesis.Plan, o Options) 
 		return r, nil
 	}
 	c.startup = c.measureStartup(ctx)
-	for _, search := range []func(context.Context) error{c.searchCrashStates, c.exploreSchedules, c.runVariants, c.runFreshSeeds} {
+	searches := []func(context.Context) error{c.searchCrashStates, c.exploreSchedules, c.runVariants, c.runFreshSeeds, c.sweepSeeds}
+	for _, search := range searches {
 		if err := search(ctx); err != nil {
 			return nil, err
 		}
@@ -280,6 +287,28 @@ func (c *checker) runFreshSeeds(ctx context.Context) error {
 	})
 	c.addMissingEvidence(tally.Gaps())
 	return err
+}
+
+// sweepSeeds runs the first seeds as a sweep does: a bug that an edit has narrowed may now need other faults than the plan's.
+func (c *checker) sweepSeeds(ctx context.Context) error {
+	if !c.Sweep || !c.report.IsClean() {
+		return nil
+	}
+	search := Search{Method: SweptSeeds}
+	var steps uint64
+	for search.Runs < maxSweptSeeds && steps < maxSweptSteps && search.Failed == 0 && ctx.Err() == nil {
+		results, err := c.runPlans(ctx, search.Runs, search.Runs+batchSize,
+			func(i int) nemesis.Plan { return c.scenario.Plan(uint64(i + 1)) },
+			func(_ int, t *trial) { steps += t.Steps })
+		if err != nil {
+			return err
+		}
+		for _, res := range results {
+			c.classify(&search, res, 1)
+		}
+	}
+	c.addSearch(search)
+	return nil
 }
 
 func listFaultKinds(p nemesis.Plan) []string {

@@ -131,6 +131,18 @@ func TestAFragilePlanIsMeasuredByItsSearches(t *testing.T) {
 	assert.Equal(t, verify.Fixed, r.Verdict(), r.Reason())
 }
 
+func TestABugThatHasBecomeRareIsNoFix(t *testing.T) {
+	s := saver{event: "log saving"}.scenario()
+	s.Judge = func(r *harness.Run) {
+		r.Checks.Always("the audit passes").Check(r.Plan.Seed != 123, func() string { return "a rare seed" })
+	}
+	p := s.Calm(1)
+	p.Baseline = alwaysFailed
+	r, err := verify.Check(t.Context(), s, p, verify.Options{Schedules: 10, Sweep: true})
+	require.NoError(t, err)
+	assert.Contains(t, r.Reason(), "1 of 130 swept seeds do")
+}
+
 func TestAnInterruptedSearchIsNoFix(t *testing.T) {
 	s := saver{event: "log saving"}.scenario()
 	p := s.Calm(1, crashAt(time.Second))

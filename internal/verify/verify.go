@@ -31,6 +31,8 @@ type Options struct {
 	Progress func(runs int) // may be nil
 	// Regression is for a test that sweeps seeds itself: there are no fresh seeds, and exhaustive searches are shorter.
 	Regression bool
+	// Sweep adds a sweep of plain seeds, for an edit that has only made the failure rare.
+	Sweep bool
 }
 
 // The number of schedules in a first measurement. A run of a real program costs about a hundred times that of a model.
