@@ -139,7 +139,7 @@ func (t *Tally) reviewUncheckedProperties() []Remark {
 	if len(unchecked) == 0 {
 		return nil
 	}
-	return []Remark{{Summary: "some properties had no case", Detail: "no run had a case of:\n" + strings.Join(unchecked, "\n")}}
+	return []Remark{{Summary: "some properties had no case", Detail: "this plan gave no case of:\n" + strings.Join(unchecked, "\n")}}
 }
 
 // misses is false for a point that the tally does not have: an earlier release wrote it, which could not count the point.

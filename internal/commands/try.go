@@ -174,7 +174,7 @@ func (t *trial) writeReport(w io.Writer) {
 		fmt.Fprintf(w, "  port %d is bound to loopback, so clients and other nodes cannot reach it; to serve them, listen on :%[1]d\n", port)
 	}
 	if t.disk.Syncs > 0 {
-		fmt.Fprintf(w, "  it synced its files %d times\n", t.disk.Syncs)
+		fmt.Fprintf(w, "  it synced its files (%d×)\n", t.disk.Syncs)
 	}
 	for _, call := range slices.Sorted(maps.Keys(t.missing)) {
 		fmt.Fprintf(w, "  the system call %s is not supported, and failed (%d×)\n", call, t.missing[call])

@@ -272,7 +272,7 @@ func judge(i imported) string {
 	switch {
 	case !strings.Contains(first, "."): // the standard library
 	case isOurs && i.test:
-		if ours == "cli" && i.by != "cli" && r.ours != "cli" {
+		if ours == "cli" && i.by != "cli" && !slices.Contains(strings.Fields(r.ours), "cli") {
 			return "a test of " + i.by + " may not import cli"
 		}
 	case isOurs:
