@@ -133,13 +133,13 @@ func (t *Tally) reviewUncheckedProperties() []Remark {
 	var unchecked []string
 	for _, p := range t.Checks.Tallies() {
 		if p.Quantifier != checkers.Sometimes && isUnchecked(p) && !t.Scenario.isTripwire(p.String()) {
-			unchecked = append(unchecked, p.String())
+			unchecked = append(unchecked, p.Name)
 		}
 	}
 	if len(unchecked) == 0 {
 		return nil
 	}
-	return []Remark{{Summary: "some properties had no case", Detail: "this plan gave no case of:\n" + strings.Join(unchecked, "\n")}}
+	return []Remark{{Summary: "some properties had no case", Detail: "this plan does not exercise these properties:\n" + strings.Join(unchecked, "\n")}}
 }
 
 // misses is false for a point that the tally does not have: an earlier release wrote it, which could not count the point.
