@@ -11,11 +11,11 @@ SEEDS    ?= 1-10000
 	reach accept shots examples workflows nightly cross-examples found exhaustive stories benchmarks-run archive follow-archive
 
 # Slow tests carry a mark of package internal/testtier. test runs the unmarked tests, long those marked Long, and all-tests every
-# test, with fresh seeds for the property tests. A higher GOGC saves a third of their time. Scenarios run 10 seeds in test and
+# test, with fresh seeds for the property tests. A higher GOGC saves a third of their time. Scenarios run 5 seeds in test and
 # otherwise 200, which is enough to demand every "sometimes".
 GOTEST   = CGO_ENABLED=0 GOGC=400 $(GO) test -vet=off -timeout 90m
 PACKAGES = $$($(GO) list ./... | grep -v /internal/compat$$)
-test: export SEEDBED_SEEDS ?= 1-10
+test: export SEEDBED_SEEDS ?= 1-5
 test:
 	SEEDBED_TEST_TIER=quick $(GOTEST) $(PACKAGES)
 

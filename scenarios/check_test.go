@@ -16,6 +16,7 @@ import (
 
 // What a plan written by hand asks for must mean something to its scenario; what is drawn does.
 func TestCheck(t *testing.T) {
+	testtier.Long(t)
 	r := scenarios.Catalogue()
 	for _, s := range r.All() {
 		for seed := range uint64(20) {

@@ -90,6 +90,7 @@ func TestCatalogueFaultsAreUniform(t *testing.T) {
 // A slow link to the clients makes their operations slow. Servers are as far from each other as before: each packet that
 // both runs have draws the same fate.
 func TestClientLinks(t *testing.T) {
+	testtier.Long(t)
 	const way = 40 * time.Millisecond
 	slow := netsim.Link{Latency: netsim.Latency{Shape: netsim.Constant, Min: way}, FIFO: true}
 	for seed := range uint64(20) {
@@ -134,6 +135,7 @@ func medianTime(history []*sim.Op) time.Duration {
 
 // With slow links to the clients, and faults, correct models are still right.
 func TestClientLinksAreSound(t *testing.T) {
+	testtier.Long(t)
 	for _, base := range []*harness.Scenario{named("raft/kv"), named("raft/log"), named("arithmetic/active")} {
 		s := *base
 		exponential := netsim.Link{Latency: netsim.Latency{Shape: netsim.Exponential, Mean: 20 * time.Millisecond}, Loss: 50_000}

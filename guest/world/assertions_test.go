@@ -68,6 +68,7 @@ func TestAssertionsOfTheAntithesisSDK(t *testing.T) {
 }
 
 func TestAnSDKMustBeHeard(t *testing.T) {
+	testtier.Long(t)
 	enabled := Tags{"enable_antithesis_sdk"}
 	for name, c := range map[string]struct {
 		world          World

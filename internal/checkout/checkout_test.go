@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/testtier"
 )
 
 func writeFiles(t *testing.T, dir string, files map[string]string) {
@@ -36,6 +37,7 @@ func listFiles(t *testing.T, dir, pkg string) string {
 }
 
 func TestRevisionKeepsRelativeReplacements(t *testing.T) {
+	testtier.Long(t)
 	t.Setenv(cache.DirVariable, t.TempDir())
 	top := t.TempDir()
 	writeFiles(t, top, map[string]string{

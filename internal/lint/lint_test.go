@@ -51,6 +51,7 @@ func TestRules(t *testing.T) {
 // TestRulesHaveExamples holds each rule to a directory of its name with an example that fails and a neighbour that
 // passes, and each package and name of the table to a failing example of its own.
 func TestRulesHaveExamples(t *testing.T) {
+	testtier.Long(t)
 	findings, err := findings()
 	require.NoError(t, err)
 	in := func(file string) (found []Finding) {

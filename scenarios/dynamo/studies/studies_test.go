@@ -38,6 +38,7 @@ func TestTheStoreIsAsStaleAsTheFormula(t *testing.T) {
 
 // Quorums that meet are never stale, and others are less so the more owners a read or a write waits for.
 func TestLargerQuorumsAreFresher(t *testing.T) {
+	testtier.Long(t)
 	m := measured.Means(all.Run(t, "dynamo/staleness", 1, "--r", "1,2,3", "--w", "1,2,3", "--writes", "1000"))
 	for _, profile := range []string{"LNKD-SSD", "LNKD-DISK", "YMMR", "WAN"} {
 		for _, quorums := range []string{"2 2", "1 3", "3 1", "3 3"} {
