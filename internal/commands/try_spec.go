@@ -2,8 +2,10 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,6 +26,9 @@ func isSpec(argument string) bool {
 // trySpec runs a cluster spec without faults, and then under each sabotage.
 func trySpec(ctx context.Context, name string, stdout, stderr io.Writer) (code int, err error) {
 	w, err := readSpec(name)
+	if errors.Is(err, fs.ErrNotExist) && !harness.IsFile(name) {
+		return 2, fmt.Errorf("%w; after the spec's name, try takes only @with= or @against=", err)
+	}
 	if err != nil {
 		return 2, err
 	}

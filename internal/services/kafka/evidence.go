@@ -19,6 +19,7 @@ func (d *deployment) isUsed() string { return "a program uses a topic of " + d.n
 func (d *deployment) movesRecords() string {
 	return "a program produces or fetches records of " + d.name
 }
+func (d *deployment) lacksTopic() string   { return d.name + " is asked for a missing topic" }
 func (d *deployment) unknownTopic() string { return "rejected by " + d.name + ": " }
 
 func (d *deployment) namePipeline(i int) string       { return fmt.Sprintf("%s.pipelines[%d]", d.name, i) }
@@ -31,11 +32,11 @@ func (d *deployment) strayEffects(i int) string {
 
 func (d *deployment) stateEvidence() []harness.Evidence {
 	list := []harness.Evidence{{
-		Point: d.isUsed(), Expect: harness.InMostRuns, Causes: d.unknownTopic(),
+		Point: d.isUsed(), Given: d.lacksTopic(), Causes: d.unknownTopic(),
 		Summary: "no topic of " + d.name + " was used",
-		Detail:  "services." + d.name + ": no program produced to a topic, fetched from one or created one, so nothing was checked",
+		Detail:  "services." + d.name + ": programs asked for a topic that does not exist, and used no other",
 	}, {
-		Point: d.movesRecords(), Given: d.isUsed(), Expect: harness.InSomeRuns, Causes: d.unknownTopic(),
+		Point: d.movesRecords(), Expect: harness.InSomeRuns, Causes: d.unknownTopic(),
 		Summary: "no record passed through " + d.name,
 		Detail:  "services." + d.name + ": no program produced or fetched a record; correct the topic, or give it a feed",
 	}}
@@ -110,6 +111,7 @@ func (c *cluster) countUse(code model.Code, hasRecords bool) {
 // countUnknownTopic leaves out the spec's topics, which a broker that lags may not know yet.
 func (c *cluster) countUnknownTopic(t model.TopicMetadata) {
 	if _, declared := c.Topics[t.Topic.Name]; !declared && t.Err == model.UnknownTopicOrPartition {
+		c.run.Situation(c.lacksTopic())()
 		c.run.Contents.Add(c.unknownTopic()+"UNKNOWN_TOPIC_OR_PARTITION "+harness.Printable(t.Topic.Name), 1)
 	}
 }

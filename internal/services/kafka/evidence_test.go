@@ -12,7 +12,7 @@ func TestOnlyCheckedRecordsAreEvidence(t *testing.T) {
 		"a x; b x; commit 1": nil,
 		"a x; expire":        {"a pipeline had no effects", "a pipeline had no commits"},
 		"fetch":              {"no record passed through kafka", "a pipeline had no records"},
-		"reconnect":          {"no topic of kafka was used", "a pipeline had no records"},
+		"describe typo":      {"no topic of kafka was used", "no record passed through kafka", "a pipeline had no records"},
 	} {
 		covered := runPipeline(t, topicToTopic, actions).Coverage
 		var missing []string

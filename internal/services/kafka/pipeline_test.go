@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
@@ -47,6 +48,8 @@ func runPipeline(t *testing.T, settings pipelineConfig, actions string) harness.
 			case "commit":
 				offset, _ := strconv.ParseInt(words[1], 10, 64)
 				p.call(commit("", -1, offset))
+			case "describe":
+				p.call(&kmsg.MetadataRequest{Version: 4, Topics: []kmsg.MetadataRequestTopic{{Topic: &words[1]}}})
 			case "reconnect":
 				p = c.connect(1)
 			case "expire":

@@ -25,7 +25,7 @@ func (u usage) rejection() string               { return "rejected by " + u.serv
 func (u usage) stateEvidence() []harness.Evidence {
 	at := "services." + u.service
 	list := []harness.Evidence{{
-		Point: u.servesObjects(), Expect: harness.InMostRuns, Causes: u.rejection(),
+		Point: u.servesObjects(), Causes: u.rejection(),
 		Summary: "no request to " + u.service + " succeeded",
 		Detail:  at + ": no request for an object or a listing succeeded, so nothing that depends on the store was checked",
 	}, {
