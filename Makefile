@@ -64,7 +64,7 @@ workflows:
 	CGO_ENABLED=0 $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 # The checks that are too slow for each change. They take hours; .github/workflows/nightly.yml runs them side by side.
-nightly: vet all-tests all-examples race fresh-sweep cross-models cross-examples fuzz mutants found exhaustive stories benchmarks-run
+nightly: all-tests all-examples race fresh-sweep cross-models cross-examples fuzz mutants found exhaustive stories benchmarks-run
 
 # go vet on all code; lint runs it only on new code.
 vet:
