@@ -174,7 +174,12 @@ func TestOperationsThatCheckNothingAreReported(t *testing.T) {
 		"    put: PUT /{key}\n    cas: GET /no/{key}/{old}": {"no cas succeeded"},
 	} {
 		w := mustReadText(t, clients+operations)
-		assert.Equal(t, want, summaries(sweepSeeds(t, scenarioOfServers(w, serve(store{}, 1, nil)), 2)), operations)
+		tally := harness.NewTally(scenarioOfServers(w, nil))
+		for seed := uint64(1); seed <= 2; seed++ {
+			result := scenarioOfServers(w, serve(store{}, 1, nil)).RunSeed(seed, harness.Options{}) // runs must not share a store
+			tally.Add(&result)
+		}
+		assert.Equal(t, want, summaries(tally), operations)
 	}
 	w := mustReadText(t, clients+"    put: PUT /{key}\n    get: GET /{key}")
 	flaky := serve(store{}, 7, func(int, string) (int, string) { return http.StatusBadGateway, "" })
