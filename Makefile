@@ -39,7 +39,7 @@ module-tests:
 	$(GO) -C realworld/etcdraft test
 	$(GO) -C realworld/template test
 
-# Both releases keep working: programs, command lines, JSON and files.
+# All releases keep working: programs, command lines, JSON and files.
 compat:
 	CGO_ENABLED=0 $(GO) test -timeout 40m ./internal/compat
 

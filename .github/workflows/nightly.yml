@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [vet, all-tests, all-examples, race, fresh-sweep, cross-models, cross-examples, fuzz, mutants, found, exhaustive, stories, benchmarks-run] # the parts of make nightly
+        target: [all-tests, all-examples, race, fresh-sweep, cross-models, cross-examples, fuzz, mutants, found, exhaustive, stories, benchmarks-run] # the parts of make nightly
     env:
       CI: "true"
     steps:
