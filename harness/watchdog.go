@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"os"
@@ -181,11 +182,21 @@ func dumpStacks() []byte {
 
 // busyGoroutine matches the header of a goroutine that waits for nothing but a CPU or the garbage collector. The newline excludes
 // the first goroutine of a dump, which is the watchdog's.
-var busyGoroutine = regexp.MustCompile(`\ngoroutine \d+ [^[\n]*\[(running|runnable|preempted|copystack|GC assist)`)
+var busyGoroutine = regexp.MustCompile(`\ngoroutine \d+ [^[\n]*\[(running|runnable|preempted|copystack|GC assist).*`)
+
+// ownBubble matches the header of the watchdog's goroutine if that runs under testing/synctest.
+var ownBubble = regexp.MustCompile(`^goroutine .*(, synctest bubble \d+)`)
 
 // countBusyGoroutines reads a dump because the counts of runtime/metrics are only approximate, and zero has to be exact.
-func countBusyGoroutines(stacks []byte) int {
-	return len(busyGoroutine.FindAllIndex(stacks, -1))
+func countBusyGoroutines(stacks []byte) (count int) {
+	// A bubble's clock does not wait for the goroutines outside it, so one of those could seem busy for any number of ticks.
+	bubble := ownBubble.FindSubmatch(stacks)
+	for _, header := range busyGoroutine.FindAll(stacks, -1) {
+		if bubble == nil || bytes.Contains(header, bubble[1]) {
+			count++
+		}
+	}
+	return count
 }
 
 func (w *Watch) sampleProgress() sight {
