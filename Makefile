@@ -10,7 +10,7 @@ SEEDS    ?= 1-10000
 .PHONY: compat lint vulnerabilities race cross cross-models cross-programs fuzz bench soak mutants mistakes realworld \
 	reach accept shots examples workflows nightly cross-examples found exhaustive stories benchmarks-run archive follow-archive
 
-# Slow tests carry a mark of package internal/testtier. test runs the unmarked tests, long those marked Long, and all-tests every
+# Slow tests carry a mark of package internal/testkit/testtier. test runs the unmarked tests, long those marked Long, and all-tests every
 # test, with fresh seeds for the property tests. A higher GOGC saves a third of their time. Scenarios run 5 seeds in test and
 # otherwise 200, which is enough to demand every "sometimes".
 GOTEST   = CGO_ENABLED=0 GOGC=400 $(GO) test -vet=off -timeout 90m

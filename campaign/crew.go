@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 // keepWorkers has so many workers on this machine until ctx ends. Each is a process of its own: a run that hangs or takes all memory ends one

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/results"
-	"github.com/seedbed-sim/seedbed/internal/seeds"
+	"github.com/seedbed-sim/seedbed/internal/base/seeds"
+	"github.com/seedbed-sim/seedbed/internal/frontend/results"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 

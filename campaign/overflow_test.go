@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/results"
-	"github.com/seedbed-sim/seedbed/internal/seeds"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/base/seeds"
+	"github.com/seedbed-sim/seedbed/internal/frontend/results"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 

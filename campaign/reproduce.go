@@ -16,7 +16,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/results"
+	"github.com/seedbed-sim/seedbed/internal/frontend/results"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 

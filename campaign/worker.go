@@ -17,10 +17,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/internal/results"
-	"github.com/seedbed-sim/seedbed/internal/seeds"
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/base/seeds"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/frontend/results"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 const workerHelp = `Run seeds for a campaign that is coordinated elsewhere. Workers may join and leave at any time: unfinished jobs are

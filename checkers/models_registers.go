@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // MultiRegisterModel is many registers at once, which hold this at first: an operation is a transaction of RegisterWrites and

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/topic"
+	"github.com/seedbed-sim/seedbed/internal/check/topic"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

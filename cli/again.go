@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
 
 // invocation is what to type to call this program again. One that the go command built and will remove is called

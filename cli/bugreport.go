@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/bugreport"
-	"github.com/seedbed-sim/seedbed/internal/story"
+	"github.com/seedbed-sim/seedbed/cli/internal/bugreport"
+	"github.com/seedbed-sim/seedbed/internal/inspect/story"
 )
 
 func (a *app) bugreportCommand() *cobra.Command {

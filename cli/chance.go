@@ -8,8 +8,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/chance"
-	"github.com/seedbed-sim/seedbed/internal/verify"
+	"github.com/seedbed-sim/seedbed/internal/search/chance"
+	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/internal/exhaust"
+	"github.com/seedbed-sim/seedbed/internal/search/exhaust"
 )
 
 func (a *app) crashesCommand() *cobra.Command {

@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/chance"
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/internal/runlog"
-	"github.com/seedbed-sim/seedbed/internal/stacks"
-	"github.com/seedbed-sim/seedbed/internal/story"
-	"github.com/seedbed-sim/seedbed/internal/verify"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
+	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
+	"github.com/seedbed-sim/seedbed/internal/inspect/story"
+	"github.com/seedbed-sim/seedbed/internal/search/chance"
+	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
 )

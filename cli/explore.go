@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/internal/exhaust"
-	"github.com/seedbed-sim/seedbed/internal/scripted"
+	"github.com/seedbed-sim/seedbed/internal/search/exhaust"
+	"github.com/seedbed-sim/seedbed/internal/search/searchfault"
 )
 
 func (a *app) exploreCommand() *cobra.Command {
@@ -34,7 +34,7 @@ Schedules with fewer deviations are tried first. A failure is saved as a plan, f
 	}
 	const most = 100 // deviations of one kind; no search with nearly as many ends
 	e := a.newExhaustive(c, "schedule", 2, "begin the moves and operations at this virtual time (default: 1s, or 0s without operations)")
-	depth := newCount(c, "depth", "schedule N moves", 16, 1, scripted.MaxDepth)
+	depth := newCount(c, "depth", "schedule N moves", 16, 1, searchfault.MaxDepth)
 	window := newTimeSpan(c, "window", "end a schedule after this much virtual time", 2*time.Second)
 	reorderings := newCount(c, "reorderings", "let up to N messages be late", 1, 0, most)
 	crashes := newOption(c, "crashes", "N", "crash servers up to N times (default 1, or 0 if sweeps inject no crashes)", number(0, most))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/export"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios"
 )
 

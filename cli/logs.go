@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/internal/logline"
-	"github.com/seedbed-sim/seedbed/internal/runlog"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 )
 
 func (a *app) logsCommand() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/seedbed-sim/seedbed/internal/wire/wiretest"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire/wiretest"
 )
 
 func TestTraceListsMessages(t *testing.T) {

@@ -10,12 +10,12 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/bucketimage"
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	"github.com/seedbed-sim/seedbed/internal/diskimage"
-	"github.com/seedbed-sim/seedbed/internal/fileop"
-	"github.com/seedbed-sim/seedbed/internal/logline"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/bucketimage"
+	"github.com/seedbed-sim/seedbed/internal/inspect/diskimage"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 )
 
 func (a *app) objectsCommand() *cobra.Command {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/internal/junit"
-	"github.com/seedbed-sim/seedbed/internal/results"
+	"github.com/seedbed-sim/seedbed/internal/frontend/junit"
+	"github.com/seedbed-sim/seedbed/internal/frontend/results"
 )
 
 // outputFlags are the flags with which sweep and merge choose their output.

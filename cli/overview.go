@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
 
 // maxDetailedScenarios is the number of scenarios whose tables still fit one screen.

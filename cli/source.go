@@ -10,8 +10,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/logline"
-	"github.com/seedbed-sim/seedbed/internal/runlog"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	"github.com/seedbed-sim/seedbed/internal/stacks"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 )
 
 const stacksHelp = `Show the goroutines of real programs at the end of a run, or at any step or virtual time. Equal stacks are counted once,

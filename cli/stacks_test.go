@@ -11,7 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 func TestStacks(t *testing.T) {
@@ -24,7 +24,7 @@ func TestStacks(t *testing.T) {
 		return w.Scenario(t.Context(), progress)
 	}}
 	registry := harness.NewRegistry()
-	const spec = "../internal/stacks/testdata/hang/seedbed.yaml"
+	const spec = "../internal/inspect/stacks/testdata/hang/seedbed.yaml"
 	opened, err := program.Open(spec, io.Discard)
 	require.NoError(t, err)
 	program.Open = func(string, io.Writer) (*harness.Scenario, error) { return opened, nil }

@@ -16,10 +16,10 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	"github.com/seedbed-sim/seedbed/internal/schedule"
-	"github.com/seedbed-sim/seedbed/internal/verify"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/search/perturb"
+	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -52,7 +52,7 @@ error; 3 the failure is not deterministic; 4 cannot tell: evidence is missing, o
 	schedules := newOption(c, "schedules", "N", fmt.Sprintf("run this many other schedules (default: as the earlier rate requires, or else %d, and %d for a model)",
 		verify.ProgramSchedules, verify.ModelSchedules), number(1, 100_000))
 	jitter := newOption(c, "jitter", "D", fmt.Sprintf("change the time between faults by at most this much (default: as recorded, or else %v)",
-		schedule.DefaultJitter), jitterSpan)
+		perturb.DefaultJitter), jitterSpan)
 	match := newOption(c, "match", "REGEXP", "verify the first failure whose text matches, not the recorded one", expression)
 	scenario := newOption(c, "scenario", "NAME", "run the plan on this scenario or cluster spec instead of its own", path)
 	record := newFlag(c, "record", "write this build's identity, failure and rate into the file")

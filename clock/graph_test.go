@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 )
 
 // graph is a run: steps in an order in which they could have happened.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

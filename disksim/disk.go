@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/control"
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -41,7 +41,7 @@ type Disk struct {
 	removed      []*inode // whose blocks new files get, oldest first; only if config.Stale
 	stats        Stats
 
-	nextLoss *control.Loss // replaces the draws of the next crash; usually nil
+	nextLoss *searchhook.Loss // replaces the draws of the next crash; usually nil
 
 	unix *unixDisk // nil until it is mounted
 

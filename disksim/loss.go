@@ -6,10 +6,10 @@ import (
 	"math"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/control"
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
 )
 
-// part is a piece of the unsynced changes that a crash keeps or loses as one: see control.Snapshot.
+// part is a piece of the unsynced changes that a crash keeps or loses as one: see searchhook.Snapshot.
 type part struct {
 	seq uint64
 	place
@@ -36,7 +36,7 @@ type script struct {
 func (s *script) moment(p place) uint64 { return cmp.Or(s.moments[p], math.MaxUint64) }
 
 // applyLoss makes c lose exactly these parts, and those that depend on them.
-func (d *Disk) applyLoss(c *crash, loss control.Loss) {
+func (d *Disk) applyLoss(c *crash, loss searchhook.Loss) {
 	c.script = &script{lost: map[uint64]bool{}, moments: map[place]uint64{}}
 	c.mode, c.cut = slices.Max(d.config.Crash), math.MaxUint64
 	for i, p := range slices.Backward(d.listParts()) {

@@ -4,16 +4,16 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/control"
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // Control is the interface of seedbed's exhaustive searches, and of no use to models and tests.
-func (d *Disk) Control() control.Disk { return controller{d} }
+func (d *Disk) Control() searchhook.Disk { return controller{d} }
 
 type controller struct{ disk *Disk }
 
-func (c controller) SetLoss(loss control.Loss) { c.disk.nextLoss = &loss }
+func (c controller) SetLoss(loss searchhook.Loss) { c.disk.nextLoss = &loss }
 
 func (c controller) Version() any {
 	type version struct {
@@ -23,7 +23,7 @@ func (c controller) Version() any {
 	return version{c.disk.stats, c.disk.inodes, c.disk.token}
 }
 
-func (c controller) Snapshot(departed uint64) control.Snapshot {
+func (c controller) Snapshot(departed uint64) searchhook.Snapshot {
 	s := &snapshot{departed: departed, clean: map[uint64]uint64{}}
 	s.disk = c.disk.clone(func(ino *inode) *inode {
 		if ino.head < len(ino.log) || c.disk.config.Stale {
@@ -40,7 +40,7 @@ func (c controller) Snapshot(departed uint64) control.Snapshot {
 	return s
 }
 
-// snapshot implements control.Snapshot. It crashes copies of the disk, so it cannot disagree with a real crash.
+// snapshot implements searchhook.Snapshot. It crashes copies of the disk, so it cannot disagree with a real crash.
 type snapshot struct {
 	disk     *Disk
 	departed uint64
@@ -58,7 +58,7 @@ func (s *snapshot) Parts() (changes, sizeRules int) {
 	return changes, sizeRules
 }
 
-func (s *snapshot) Digest(loss control.Loss) (hash uint64) {
+func (s *snapshot) Digest(loss searchhook.Loss) (hash uint64) {
 	d := s.disk.clone((*inode).clone)
 	d.nextLoss = &loss
 	d.Crash(s.departed)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
-	"github.com/seedbed-sim/seedbed/internal/control"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -65,7 +65,7 @@ func TestLossesCoverRandomCrashes(t *testing.T) {
 		changes, sizeRules := snapshot.Parts()
 		states, digests := map[string]bool{}, map[uint64]string{}
 		for subset := range 1 << (changes + sizeRules) {
-			var loss control.Loss
+			var loss searchhook.Loss
 			for part := range changes + sizeRules {
 				if subset>>part&1 == 1 {
 					loss = loss.With(part+1, part+1)

@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/export"
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 // TestReadersAccept has Mermaid's own parser, a reader of EDN, and JavaScript as ShiViz uses it read what is exported of a

@@ -6,8 +6,8 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/packet"
-	"github.com/seedbed-sim/seedbed/internal/wire"
+	"github.com/seedbed-sim/seedbed/internal/contract/packet"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
 )
 
 // IP protocol numbers and TCP flags.

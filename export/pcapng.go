@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/wire"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/export"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
-	"github.com/seedbed-sim/seedbed/internal/wire"
-	"github.com/seedbed-sim/seedbed/internal/wire/wiretest"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire/wiretest"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 // dissect has tshark read the capture of a run, and returns the values of some fields for each packet.

@@ -1,6 +1,6 @@
 package guest
 
-import "github.com/seedbed-sim/seedbed/internal/codecover"
+import "github.com/seedbed-sim/seedbed/internal/host/codecover"
 
 // Cover has each process of a program that was built with these counters record its coverage when it ends, for whatever reason.
 func (p *Program) Cover(counters *codecover.Counters) {

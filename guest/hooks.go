@@ -7,7 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/intrinsic"
 	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
-	"github.com/seedbed-sim/seedbed/internal/unwind"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 )
 
 // Hooks are added to the WebAssembly rather than to Go's library, so a program's memory and counted work are the same

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
-	"github.com/seedbed-sim/seedbed/internal/unwind"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 )
 
 // image is a program's file in two parts: code, which an engine runs, and data, which goes into the memory of snapshots.

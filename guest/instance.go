@@ -3,7 +3,7 @@ package guest
 import (
 	"errors"
 
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 // instance is an engine's state for one process after the other. It is reused because a new one costs more than the rest of a start.

@@ -13,7 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
-	"github.com/seedbed-sim/seedbed/internal/race"
+	"github.com/seedbed-sim/seedbed/internal/testkit/race"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 // pageSize is the unit in which memory grows.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
-	"github.com/seedbed-sim/seedbed/internal/unwind"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

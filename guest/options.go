@@ -4,7 +4,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/interleave"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -33,7 +33,7 @@ type Options struct {
 	Busy int
 	// Preemption is set by packages guest/world and guest/suite, for one node in one run. With nil, goroutines switch
 	// only when they block or their time slice ends.
-	Preemption *interleave.Node
+	Preemption *preemptexec.Node
 	// Delay is how long after the first boot the program starts.
 	Delay time.Duration
 	// Again is how long after its end a program is started again, as a supervisor does; 0 means a second. Less than 0 means not before

@@ -3,19 +3,19 @@ package guest
 import (
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
-	"github.com/seedbed-sim/seedbed/internal/interleave"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 )
 
-// preemptor connects the hooks of a process to its interleave.Scheduler.
+// preemptor connects the hooks of a process to its preemptexec.Scheduler.
 //
 // A goroutine is preempted as by a failed stack check, at the entry of a function. When the runtime is about to run it
 // again, the host takes it away, and later hands it back as if it were stolen from another processor. To the garbage
 // collector and to testing/synctest it is runnable all the while.
 type preemptor struct {
 	*process
-	policy *interleave.Scheduler
+	policy *preemptexec.Scheduler
 	table  *hookTable
 	sites  *siteCache
 
@@ -74,10 +74,10 @@ func (p *preemptor) handleHook(function int) uint64 {
 	case roleTimer:
 		p.timerFired = p.runningGoroutine() == 0
 	case roleStatus: // casgstatus(gp *g, from, to uint32)
-		p.trackStatus(interleave.Handle(p.readWord(1)), uint32(p.readWord(2)), uint32(p.readWord(2)>>32))
+		p.trackStatus(preemptexec.Handle(p.readWord(1)), uint32(p.readWord(2)), uint32(p.readWord(2)>>32))
 	case roleExecute: // execute(gp *g, inheritTime bool)
 		defer p.updateGate()
-		return p.maybePark(interleave.Handle(p.readWord(1)))
+		return p.maybePark(preemptexec.Handle(p.readWord(1)))
 	case roleFindWork: // findRunnable() (gp *g, inheritTime, tryWakeP bool)
 		if starved := p.policy.ResumeStarved(); starved != 0 {
 			return p.returnWords(uint64(starved), 0)
@@ -94,16 +94,16 @@ func (p *preemptor) handleHook(function int) uint64 {
 	return wasm.Proceed
 }
 
-func (p *preemptor) trackStatus(g interleave.Handle, from, to uint32) {
+func (p *preemptor) trackStatus(g preemptexec.Handle, from, to uint32) {
 	const runnable, dead = 1, 6
 	switch {
 	case to == runnable && p.timerFired:
 		p.timerFired = false
-		p.policy.Enqueue(g, preempt.Timer)
+		p.policy.Enqueue(g, preemptplan.Timer)
 	case to == runnable && from == dead:
-		p.policy.Enqueue(g, preempt.Start)
+		p.policy.Enqueue(g, preemptplan.Start)
 	case to == runnable:
-		p.policy.Enqueue(g, preempt.Wake)
+		p.policy.Enqueue(g, preemptplan.Wake)
 	case from == runnable: // coroutines do not pass through execute
 		p.policy.Dequeue(g)
 	case to == dead:
@@ -128,7 +128,7 @@ func (p *preemptor) maybePreempt(function int) uint64 {
 	if uint64(g) != p.instance.globals[goroutineGlobal].Get() { // on the system stack
 		return wasm.Proceed
 	}
-	if !p.reachPoint(interleave.Handle(g), p.sites.findCall(caller, entry), uint32(p.readWord(1))) {
+	if !p.reachPoint(preemptexec.Handle(g), p.sites.findCall(caller, entry), uint32(p.readWord(1))) {
 		return wasm.Proceed
 	}
 	if p.table.roles[function] == roleAtomic { // the stub has no map of its pointer arguments, but its target has
@@ -143,7 +143,7 @@ func (p *preemptor) maybePreempt(function int) uint64 {
 }
 
 // maybePark handles the switch point at which a goroutine gets the CPU. If it must not run, the scheduler starts over.
-func (p *preemptor) maybePark(g interleave.Handle) uint64 {
+func (p *preemptor) maybePark(g preemptexec.Handle) uint64 {
 	p.timerFired = false
 	caller, schedule := p.readWord(0), p.table.entries[roleSchedule]
 	if functionAt(caller) != functionAt(schedule) {
@@ -159,21 +159,21 @@ func (p *preemptor) maybePark(g interleave.Handle) uint64 {
 }
 
 // reachPoint reports whether the goroutine is to be preempted. site may be nil.
-func (p *preemptor) reachPoint(g interleave.Handle, site *interleave.Site, object uint32) bool {
+func (p *preemptor) reachPoint(g preemptexec.Handle, site *preemptexec.Site, object uint32) bool {
 	if site == nil {
 		return false
 	}
 	id := p.sites.symbols.ReadRegisters(p.memory, uint64(g)).ID
-	point := interleave.Point{Handle: g, ID: int64(id), Site: site, Object: object}
+	point := preemptexec.Point{Handle: g, ID: int64(id), Site: site, Object: object}
 	if event := p.policy.ClassifyLock(point); event != "" {
 		if stall := p.kernel.ReportStallPoint(event, site.Function); stall > 0 {
-			p.kernel.Emit(preempt.NewFact(p.policy.Stall(point, stall)))
+			p.kernel.Emit(preemptplan.NewFact(p.policy.Stall(point, stall)))
 			return true
 		}
 	}
 	made := p.policy.Reach(point)
 	if made != nil && len(p.options.Preemption.Schedule.Switches) > 0 { // a strategy's switches would flood the trace
-		p.kernel.Emit(preempt.NewFact(*made))
+		p.kernel.Emit(preemptplan.NewFact(*made))
 	}
 	return made != nil
 }

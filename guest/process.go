@@ -10,7 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/intrinsic"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
-	"github.com/seedbed-sim/seedbed/internal/unwind"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -12,7 +12,7 @@ import (
 	"fmt"
 	"runtime"
 
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 // Program is a compiled program. It can be many nodes, in many worlds at once.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
-	"github.com/seedbed-sim/seedbed/internal/pulse"
+	"github.com/seedbed-sim/seedbed/internal/host/pulse"
 )
 
 // Nothing can interrupt machine code here. Instead every loop counts a global down, and calls the host when it reaches 0. The count is

@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/interleave"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
-	"github.com/seedbed-sim/seedbed/internal/unwind"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 )
 
 // siteCache resolves program counters to sites. Each instance has its own, so that parallel runs share no lock.
 type siteCache struct {
 	symbols    *unwind.Table
-	calls      map[[2]uint64]*interleave.Site // by return address and callee
-	wakes      map[wakeKey]*interleave.Site
+	calls      map[[2]uint64]*preemptexec.Site // by return address and callee
+	wakes      map[wakeKey]*preemptexec.Site
 	frameSizes map[uint64]uint32
 }
 
@@ -24,7 +24,7 @@ type wakeKey struct {
 }
 
 func newSiteCache(symbols *unwind.Table) *siteCache {
-	return &siteCache{symbols, map[[2]uint64]*interleave.Site{}, map[wakeKey]*interleave.Site{}, map[uint64]uint32{}}
+	return &siteCache{symbols, map[[2]uint64]*preemptexec.Site{}, map[wakeKey]*preemptexec.Site{}, map[uint64]uint32{}}
 }
 
 var receiverPunctuation = strings.NewReplacer("(*", "", ")", "", "[...]", "")
@@ -39,7 +39,7 @@ func shortName(f unwind.Frame) string {
 }
 
 // findCall returns the site of a call, named after the function that the source calls, which may have been inlined.
-func (c *siteCache) findCall(pc, callee uint64) *interleave.Site {
+func (c *siteCache) findCall(pc, callee uint64) *preemptexec.Site {
 	key := [2]uint64{pc, callee}
 	site, known := c.calls[key]
 	if !known {
@@ -54,7 +54,7 @@ func (c *siteCache) findCall(pc, callee uint64) *interleave.Site {
 	return site
 }
 
-func (c *siteCache) findWake(pc uint64, cause string) *interleave.Site {
+func (c *siteCache) findWake(pc uint64, cause string) *preemptexec.Site {
 	site, known := c.wakes[wakeKey{pc, cause}]
 	if !known {
 		frames, _ := c.symbols.Locate(pc)
@@ -65,13 +65,13 @@ func (c *siteCache) findWake(pc uint64, cause string) *interleave.Site {
 }
 
 // newSite prefers the innermost frame of user code. It returns nil if there are no frames.
-func newSite(op string, frames unwind.Stack) *interleave.Site {
+func newSite(op string, frames unwind.Stack) *preemptexec.Site {
 	if len(frames) == 0 {
 		return nil
 	}
 	f := frames[max(slices.IndexFunc(frames, isUserCode), 0)]
 	function, _, _ := strings.Cut(shortName(f), ".deferwrap")
-	return interleave.NewSite(preempt.Site{Op: op, Function: function, File: f.File, Line: f.Line})
+	return preemptexec.NewSite(preemptplan.Site{Op: op, Function: function, File: f.File, Line: f.Line})
 }
 
 // findFrameSize includes the return address. It is 0 at the end of a stack.
@@ -92,13 +92,13 @@ func (t *hookTable) isUserPC(pc uint64) bool {
 }
 
 // findWakeSite returns where a runnable goroutine continues, or nil if it runs only the standard library.
-func (p *preemptor) findWakeSite(r unwind.Registers, cause string) *interleave.Site {
+func (p *preemptor) findWakeSite(r unwind.Registers, cause string) *preemptexec.Site {
 	const maxFrames = 24
 	atEntry := r.PC == entryOf(functionAt(r.PC))
 	switch {
-	case cause == preempt.Start && p.table.isUserPC(r.Creator):
+	case cause == preemptplan.Start && p.table.isUserPC(r.Creator):
 		return p.sites.findWake(r.Creator, cause)
-	case cause == preempt.Timer && atEntry: // time.AfterFunc, which also ends contexts
+	case cause == preemptplan.Timer && atEntry: // time.AfterFunc, which also ends contexts
 		return p.sites.findWake(r.PC, cause)
 	}
 	pc, sp := r.PC, uint32(r.SP)

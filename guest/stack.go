@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/internal/unwind"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 )
 
 const stackGlobal = 0 // has the stack pointer

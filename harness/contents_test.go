@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 )
 
 // Contents are a map that is walked in order.

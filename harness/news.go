@@ -4,7 +4,7 @@ import (
 	"math/bits"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // News is what some runs have shown that others had not.

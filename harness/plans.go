@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	_ "github.com/seedbed-sim/seedbed/internal/scripted" // every front end replays the plans of exhaustive searches
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	_ "github.com/seedbed-sim/seedbed/internal/search/searchfault" // every front end replays the plans of exhaustive searches
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/trace"

@@ -9,7 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -29,7 +29,7 @@ type Run struct {
 	// Operator, which Build may set, carries out the faults that only the scenario can: see nemesis.Stage.
 	Operator nemesis.Operator
 	// SwitchLog, unless nil, is where real programs record their goroutine switches for Shrink.
-	SwitchLog *preempt.Log
+	SwitchLog *preemptplan.Log
 
 	roles     nemesis.Roles
 	events    nemesis.Events
@@ -61,7 +61,7 @@ type Options struct {
 	// Injected, if not nil, is told of each fault that takes effect: see nemesis.Stage.
 	Injected func(nemesis.Event)
 
-	switchLog *preempt.Log
+	switchLog *preemptplan.Log
 	over      func(r *Run) // if not nil, it is told of the run after its last step
 }
 

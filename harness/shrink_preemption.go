@@ -2,7 +2,7 @@ package harness
 
 import (
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -47,7 +47,7 @@ func (s *programShrinker) dropPreemption() bool {
 // shrinkSwitches replaces the smallest plan's strategy by the switches that its failure needs, if there are few.
 func (t *trials) shrinkSwitches(runs int) {
 	p := t.smallest.Plan
-	fails := func(candidate *preempt.Schedule, log *preempt.Log) bool {
+	fails := func(candidate *preemptplan.Schedule, log *preemptplan.Log) bool {
 		if t.ctx.Err() != nil {
 			return false
 		}
@@ -58,6 +58,6 @@ func (t *trials) shrinkSwitches(runs int) {
 		t.reportProgress()
 		return r.Verdict == checkers.Invalid && r.Signature() == t.signature
 	}
-	p.Preemption = preempt.Shrink(p.Preemption, min(runs, t.budget-t.runs)-1, fails)
+	p.Preemption = preemptplan.Shrink(p.Preemption, min(runs, t.budget-t.runs)-1, fails)
 	t.findFirstFailure([]nemesis.Plan{p})
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/schedule"
+	"github.com/seedbed-sim/seedbed/internal/search/perturb"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -58,7 +58,7 @@ func (t *trials) shrinkProgram() {
 // nextSchedule returns the plan under a schedule that no candidate has had.
 func (s *programShrinker) nextSchedule(p nemesis.Plan) nemesis.Plan {
 	s.schedules++
-	return schedule.Family{Seed: p.Seed, Purpose: "shrink", Jitter: schedule.DefaultJitter}.Apply(&s.scenario.Space, p, s.schedules)
+	return perturb.Family{Seed: p.Seed, Purpose: "shrink", Jitter: perturb.DefaultJitter}.Apply(&s.scenario.Space, p, s.schedules)
 }
 
 // measureRate counts the failures of a plan under rateSchedules other schedules, but no more than enough.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // tallyJSON is a Tally that another process merges with its own.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/layout/odd"
+	"github.com/seedbed-sim/seedbed/internal/base/layout/odd"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

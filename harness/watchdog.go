@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/cputime"
-	"github.com/seedbed-sim/seedbed/internal/pulse"
+	"github.com/seedbed-sim/seedbed/internal/host/cputime"
+	"github.com/seedbed-sim/seedbed/internal/host/pulse"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
-	"github.com/seedbed-sim/seedbed/internal/topic"
+	"github.com/seedbed-sim/seedbed/internal/check/topic"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 // broker is a small model of Kafka: logs with transactions, each of which leaves a marker at an offset of its own, and groups

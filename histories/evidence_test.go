@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/topic"
+	"github.com/seedbed-sim/seedbed/internal/check/topic"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

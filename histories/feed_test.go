@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/topic"
+	"github.com/seedbed-sim/seedbed/internal/check/topic"
 )
 
 // sends3 puts 1, 2 and 3 into k.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/consistency"
+	"github.com/seedbed-sim/seedbed/internal/check/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

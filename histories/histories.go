@@ -35,8 +35,8 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	"github.com/seedbed-sim/seedbed/internal/consistency"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/check/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/topic"
+	"github.com/seedbed-sim/seedbed/internal/check/topic"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

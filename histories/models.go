@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/consistency"
+	"github.com/seedbed-sim/seedbed/internal/check/consistency"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/seedbed-sim/seedbed/internal/charset"
+	"github.com/seedbed-sim/seedbed/internal/base/charset"
 )
 
 // source reads entries, up to io.EOF.

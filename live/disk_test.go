@@ -13,8 +13,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

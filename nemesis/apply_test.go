@@ -13,8 +13,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/seedbed-sim/seedbed/internal/charset"
+	"github.com/seedbed-sim/seedbed/internal/base/charset"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/seedbed-sim/seedbed/internal/layout"
+	"github.com/seedbed-sim/seedbed/internal/base/layout"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

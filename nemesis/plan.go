@@ -9,7 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -43,7 +43,7 @@ type Plan struct {
 	// Settings are values that the scenario gives a meaning, such as a flag of a program. One that is left out has its default.
 	Settings map[string]string
 	// Preemption says when the goroutines of real programs are preempted; nil means only at the end of a time slice.
-	Preemption *preempt.Schedule
+	Preemption *preemptplan.Schedule
 	// Core is what is healed in the end, in order; empty means all nodes. It must be enough for progress: a quorum.
 	Core   []sim.NodeID
 	Faults []Event // by At

@@ -4,19 +4,19 @@ import (
 	"math"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 )
 
 func (p *Plan) preemptionFields(c *Codec) {
 	const maxDepth = 100
 	if c.in != nil {
-		p.Preemption = new(preempt.Schedule)
+		p.Preemption = new(preemptplan.Schedule)
 	}
 	s := p.Preemption
 	c.object(func() {
-		c.field("strategy", func() { choice(c, &s.Strategy, preempt.StrategyNames) })
+		c.field("strategy", func() { choice(c, &s.Strategy, preemptplan.StrategyNames) })
 		c.field("period", func() { integer(c, &s.Period, 1, math.MaxInt32) })
-		c.maybe("depth", s.Strategy == preempt.PCT, func() { integer(c, &s.Depth, 1, maxDepth) })
+		c.maybe("depth", s.Strategy == preemptplan.PCT, func() { integer(c, &s.Depth, 1, maxDepth) })
 		c.Flag("calls", &s.Calls)
 		c.maybe("within", len(s.Within) > 0, func() { list(c, &s.Within, c.text) })
 		c.Ordinal("salt", &s.Salt, math.MaxInt32)
@@ -31,7 +31,7 @@ func (p *Plan) preemptionFields(c *Codec) {
 	})
 }
 
-func (c *Codec) switchFields(s *preempt.Switch) {
+func (c *Codec) switchFields(s *preemptplan.Switch) {
 	c.object(func() {
 		c.Text("node", &s.Node)
 		c.Number("goroutine", &s.Goroutine, 1, 1<<53)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/disksim"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -65,7 +65,7 @@ type Space struct {
 	// Groups divide a cluster of a fixed size into parts with their own fault tolerance. Most spaces have none.
 	Groups []Group
 	// Preemption has the goroutine schedules of real programs. Draw takes them from the seed; Generator has none.
-	Preemption preempt.Space
+	Preemption preemptplan.Space
 
 	// Extend, if not nil, adds to a plan what cannot be drawn one fault at a time: settings, or the steps of a rolling upgrade.
 	// It is called last, and may append faults in any order. All chance must come from d.

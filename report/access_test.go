@@ -11,7 +11,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 )

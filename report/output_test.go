@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/clock"
-	"github.com/seedbed-sim/seedbed/internal/logline"
-	"github.com/seedbed-sim/seedbed/internal/runlog"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -23,7 +23,7 @@ import (
 
 // recordOutput returns a trace of two programs that log a line in each known format, and its log.
 func recordOutput(t *testing.T) (data []byte, log []runlog.Entry) {
-	samples, err := os.ReadFile("../internal/logline/testdata/levels.txt")
+	samples, err := os.ReadFile("../internal/inspect/logline/testdata/levels.txt")
 	require.NoError(t, err)
 	var file bytes.Buffer
 	w, err := trace.NewWriter(&file, trace.Header{Scenario: "written in Go"})

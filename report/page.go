@@ -15,8 +15,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/seedbed-sim/seedbed/internal/chance"
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/search/chance"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/seedbed-sim/seedbed/clock"
-	"github.com/seedbed-sim/seedbed/internal/wire"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )

@@ -11,9 +11,9 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/stretchr/testify/require"
 
-	"github.com/seedbed-sim/seedbed/internal/testtier"
-	"github.com/seedbed-sim/seedbed/internal/wire"
-	"github.com/seedbed-sim/seedbed/internal/wire/wiretest"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire/wiretest"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
 )

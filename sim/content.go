@@ -7,7 +7,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/seedbed-sim/seedbed/internal/protobuf"
+	"github.com/seedbed-sim/seedbed/internal/base/protobuf"
 )
 
 // Some values hold more in memory than they say: what is filled in when first

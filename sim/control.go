@@ -2,22 +2,22 @@ package sim
 
 import (
 	"github.com/seedbed-sim/seedbed/clock"
-	"github.com/seedbed-sim/seedbed/internal/control"
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
 )
 
 // Control is the interface of seedbed's exhaustive searches, and of no use to models and tests.
-func (w *World) Control() control.World[NodeID] {
+func (w *World) Control() searchhook.World[NodeID] {
 	if w.control == nil {
 		w.control = &controller{w: w}
 	}
 	return w.control
 }
 
-// controller implements control.World.
+// controller implements searchhook.World.
 type controller struct {
 	w        *World
-	visitors []func(NodeID, control.Effect)
-	take     func(control.Packet[NodeID]) // nil: packets travel as the network says
+	visitors []func(NodeID, searchhook.Effect)
+	take     func(searchhook.Packet[NodeID]) // nil: packets travel as the network says
 	events   uint64
 	// queuesSyncs has a sync that takes no time complete after its handler, as any other does. Checks rely on that when
 	// they read a node's memory at a fact that follows a sync.
@@ -27,16 +27,16 @@ type controller struct {
 // lastOrigin is the origin of the items that follow all others of their instant: see queue.rank.
 const lastOrigin NodeID = -1
 
-func (c *controller) OnPoint(visit func(NodeID, control.Effect)) {
+func (c *controller) OnPoint(visit func(NodeID, searchhook.Effect)) {
 	c.visitors = append(c.visitors, visit)
 }
 
 // crashesBefore passes a crash point, and reports whether the node crashed there.
-func (w *World) crashesBefore(n *incarnation, e control.Effect) bool {
+func (w *World) crashesBefore(n *incarnation, e searchhook.Effect) bool {
 	return w.control != nil && w.control.visitPoint(n, e)
 }
 
-func (c *controller) visitPoint(n *incarnation, e control.Effect) (crashed bool) {
+func (c *controller) visitPoint(n *incarnation, e searchhook.Effect) (crashed bool) {
 	for _, visit := range c.visitors {
 		if visit(n.id, e); n.guard&guardDown != 0 {
 			return true
@@ -52,7 +52,7 @@ func (c *controller) Departed(id NodeID) uint64 {
 	return 0
 }
 
-func (c *controller) Capture(take func(control.Packet[NodeID])) {
+func (c *controller) Capture(take func(searchhook.Packet[NodeID])) {
 	if c.take = take; take == nil {
 		return
 	}
@@ -83,7 +83,7 @@ func (c *controller) routePacket(it item) {
 	}
 	e := *q.pool.at(it.ref)
 	q.pool.release(it.ref)
-	c.take(control.Packet[NodeID]{
+	c.take(searchhook.Packet[NodeID]{
 		From: it.from, To: e.to, Number: it.seq(), Message: e.msg,
 		Deliver: func() { c.pushEntry(w.now, it.order, it.from, e) },
 		Drop:    func() { w.drop(it.from, e.to, it.seq(), e.lamport, e.source, e.msg) },

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"github.com/seedbed-sim/seedbed/internal/layout"
+	"github.com/seedbed-sim/seedbed/internal/base/layout"
 )
 
 // maxDepth bounds how far DeepHash and Copy follow pointers: a message that is

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/seedbed-sim/seedbed/internal/layout/odd"
+	"github.com/seedbed-sim/seedbed/internal/base/layout/odd"
 )
 
 // plainHash is DeepHash by reflection alone.

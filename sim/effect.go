@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
-	"github.com/seedbed-sim/seedbed/internal/control"
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
 )
 
 // effect is one thing a handler does to the world, on its way out.
@@ -84,11 +84,11 @@ func (n *incarnation) perform(e *effect) {
 		c := e.payload.(*completion)
 		w.returned(n, c.op, e.outcome, c.output)
 	case effectWrite:
-		if !w.crashesBefore(n, control.Write) {
+		if !w.crashesBefore(n, searchhook.Write) {
 			n.departed++
 		}
 	case effectSync:
-		if !w.crashesBefore(n, control.Sync) {
+		if !w.crashesBefore(n, searchhook.Sync) {
 			w.synced(n, e.token, e.payload)
 		}
 	case effectStartSync:
@@ -199,7 +199,7 @@ func (p *port) Write(data []byte) bool {
 		n.w.detail.wrote(data)
 	}
 	if !n.waits() {
-		if n.w.crashesBefore(n, control.Write) {
+		if n.w.crashesBefore(n, searchhook.Write) {
 			return false
 		}
 		n.departed++
@@ -272,7 +272,7 @@ func (n *incarnation) startSync(s *background) {
 		return
 	}
 	w.event(n, w.now.Add(s.latency), func() {
-		if n.guard&guardDown != 0 || w.crashesBefore(n, control.Sync) {
+		if n.guard&guardDown != 0 || w.crashesBefore(n, searchhook.Sync) {
 			return
 		}
 		w.running, w.handler = n, s.cause

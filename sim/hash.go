@@ -46,6 +46,11 @@ func shortName(t reflect.Type) string {
 // were recorded before are still the same.
 var cameFrom = map[string]string{
 	"github.com/seedbed-sim/seedbed/models/replicated": "github.com/seedbed-sim/seedbed/models/raft",
+
+	"github.com/seedbed-sim/seedbed/internal/check/topic":          "github.com/seedbed-sim/seedbed/internal/topic",
+	"github.com/seedbed-sim/seedbed/internal/check/workload":       "github.com/seedbed-sim/seedbed/internal/workload",
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan": "github.com/seedbed-sim/seedbed/internal/preempt",
+	"github.com/seedbed-sim/seedbed/internal/search/searchfault":   "github.com/seedbed-sim/seedbed/internal/scripted",
 }
 
 // pointed returns what pointers without a name point to, and a star for each.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
-	"github.com/seedbed-sim/seedbed/internal/control"
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
 )
 
 // incarnation is one life of a node between boot and crash: the Env its
@@ -291,7 +291,7 @@ func (n *incarnation) Logf(format string, args ...any) {
 
 // fact is the step of a fact that departs.
 func (w *World) fact(n *incarnation, fact Fact) {
-	if w.crashesBefore(n, control.Fact) {
+	if w.crashesBefore(n, searchhook.Fact) {
 		return
 	}
 	w.step(KindFact, n.id, Nobody, 0, n.lamport, fact, 0)

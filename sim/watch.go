@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/layout"
+	"github.com/seedbed-sim/seedbed/internal/base/layout"
 )
 
 // Watch has f called for each fact when it departs. The Step is reused. Watchers are called in the order in which they came.

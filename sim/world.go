@@ -8,8 +8,8 @@ import (
 	"unsafe"
 
 	"github.com/seedbed-sim/seedbed/clock"
-	"github.com/seedbed-sim/seedbed/internal/control"
-	"github.com/seedbed-sim/seedbed/internal/layout"
+	"github.com/seedbed-sim/seedbed/internal/base/layout"
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
 )
 
 // World is one simulated run: virtual time, one queue, nodes and their
@@ -282,7 +282,7 @@ func (w *World) send(n *incarnation, to NodeID, msg Message) {
 	if (uint(to) >= uint(len(w.nodes)) || to == Nobody) && (!w.hosted || to <= Nobody) {
 		panic(fmt.Sprintf("sim: %s sends to %s: there is no such node", n.id, to))
 	}
-	if w.crashesBefore(n, control.Send) {
+	if w.crashesBefore(n, searchhook.Send) {
 		return
 	}
 	n.seq++

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/verify"
+	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 

@@ -46,12 +46,12 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/lint"
-	"github.com/seedbed-sim/seedbed/internal/seeds"
-	"github.com/seedbed-sim/seedbed/internal/story"
+	"github.com/seedbed-sim/seedbed/internal/base/seeds"
+	"github.com/seedbed-sim/seedbed/internal/inspect/story"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/simtest/internal/lint"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 

@@ -1,7 +1,7 @@
 package trace
 
 import (
-	"github.com/seedbed-sim/seedbed/internal/fileop"
+	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"unsafe"
 
-	"github.com/seedbed-sim/seedbed/internal/layout"
+	"github.com/seedbed-sim/seedbed/internal/base/layout"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

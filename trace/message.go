@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"unsafe"
 
-	"github.com/seedbed-sim/seedbed/internal/protobuf"
+	"github.com/seedbed-sim/seedbed/internal/base/protobuf"
 )
 
 // printMessage renders a protobuf message by what it says. Its own String method is none: what that returns differs between

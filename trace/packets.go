@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/packet"
+	"github.com/seedbed-sim/seedbed/internal/contract/packet"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

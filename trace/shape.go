@@ -9,8 +9,8 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/seedbed-sim/seedbed/internal/layout"
-	"github.com/seedbed-sim/seedbed/internal/protobuf"
+	"github.com/seedbed-sim/seedbed/internal/base/layout"
+	"github.com/seedbed-sim/seedbed/internal/base/protobuf"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -3,7 +3,7 @@ package wal_test
 import (
 	"testing"
 
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/wal"
 	"github.com/seedbed-sim/seedbed/wal/waltest"

@@ -20,9 +20,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/codecover"
-	"github.com/seedbed-sim/seedbed/internal/provenance"
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/contract/provenance"
+	"github.com/seedbed-sim/seedbed/internal/host/codecover"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 // Options say what to build.

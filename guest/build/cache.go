@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
 )
 
 // programLease is how long a program stays pinned after its build. Build returns only a path, and no other process may

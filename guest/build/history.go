@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
 )
 
 // history is the failed attempts to compile a program. The go command caches no failures, so each build would repeat them.

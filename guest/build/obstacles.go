@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 // An Obstacle is a package that cannot run on a node.

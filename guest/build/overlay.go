@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
 )
 
 // overlay says what the go command finds where it looks for a file. Nothing is written there.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/provenance"
+	"github.com/seedbed-sim/seedbed/internal/contract/provenance"
 )
 
 // listModules returns the modules of the program's packages, by path.

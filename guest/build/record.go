@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
 )
 
 // record is the result of a build with the fingerprints of its inputs. While they match, Build returns the result without listing or

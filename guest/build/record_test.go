@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/txtar"
 
-	"github.com/seedbed-sim/seedbed/internal/cache"
-	"github.com/seedbed-sim/seedbed/internal/codecover"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
+	"github.com/seedbed-sim/seedbed/internal/host/codecover"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 // project is a copy of testdata/inputs.txtar, with a cache of its own.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 func TestEachPackageGetsTheClosestTarget(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/cache"
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 // toolchain is the go command as the program's module selects it.

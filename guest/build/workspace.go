@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/seedbed-sim/seedbed/internal/cache"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
 )
 
 // usesWorkspaceVendor reports whether the go command takes all dependencies from the result of "go work vendor".

@@ -15,7 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
 	"github.com/seedbed-sim/seedbed/guest/files"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

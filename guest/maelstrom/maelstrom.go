@@ -1,6 +1,6 @@
 // Package maelstrom runs programs that speak the protocol of Maelstrom (github.com/jepsen-io/maelstrom, doc/protocol.md): a line of
 // JSON on standard output is a message to another node, and messages come as lines on standard input. It has Maelstrom's
-// services, and is a transport for the workloads of internal/workload.
+// services, and is a transport for the workloads of internal/check/workload.
 // Package guest/world uses it for worlds with the field maelstrom.
 //
 // Begin with [Test], whose Space is what may happen, whose Cluster adds what a run needs, and whose Judge says what came of it.
@@ -16,8 +16,8 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	"github.com/seedbed-sim/seedbed/internal/workload"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"

@@ -14,7 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 // node is the program of testdata/node, which is compiled once.

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	"github.com/seedbed-sim/seedbed/internal/workload"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 )
 
 // rpc is the request and the reply of one operation.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/assertions"
+	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
 )
 
 type assertion struct{ kind, message string }

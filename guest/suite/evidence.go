@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/assertions"
 )
 
 // The coverage points that serve as evidence.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
 // mostFiles is how many bytes of files a node gets.

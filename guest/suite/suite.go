@@ -13,10 +13,10 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
-	"github.com/seedbed-sim/seedbed/internal/assertions"
-	"github.com/seedbed-sim/seedbed/internal/interleave"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
-	"github.com/seedbed-sim/seedbed/internal/stacks"
+	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
+	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -53,7 +53,7 @@ const (
 func (s *Suite) Run(seed uint64) *Run { return s.runSchedule(seed, s.drawSchedule(seed), nil, nil) }
 
 // runSchedule is Run with a given schedule, a log of its switches and a watcher of goroutines. Each may be nil.
-func (s *Suite) runSchedule(seed uint64, schedule *preempt.Schedule, log *preempt.Log, watcher *stacks.Watcher) *Run {
+func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *preemptplan.Log, watcher *stacks.Watcher) *Run {
 	link := netsim.Link{Latency: netsim.Latency{Shape: netsim.Uniform, Min: 10 * time.Microsecond, Max: 200 * time.Microsecond}}
 	config := sim.Config{
 		Seed: seed, Deep: true, Network: netsim.New(seed, netsim.Config{Link: link}),
@@ -70,7 +70,7 @@ func (s *Suite) runSchedule(seed uint64, schedule *preempt.Schedule, log *preemp
 		watcher.Attach(w)
 	}
 	r := &Run{Seed: seed, begins: s.Begins}
-	preemption := interleave.NewNode(interleave.Config{
+	preemption := preemptexec.NewNode(preemptexec.Config{
 		Schedule: schedule, Seed: seed, Log: log, MayHold: func(time.Duration) bool { return true },
 	})
 	r.isolate = isolateTests(w, seed, preemption)

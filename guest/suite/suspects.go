@@ -3,7 +3,7 @@ package suite
 import (
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/stacks"
+	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 )
 
 // hangs reports whether the tests ended by a deadlock or a timeout. An endless computation names its own stack.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/interleave"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -18,16 +18,16 @@ const (
 	shrinkCPU                    = 2 * time.Second
 )
 
-func (s *Suite) drawSchedule(seed uint64) *preempt.Schedule {
+func (s *Suite) drawSchedule(seed uint64) *preemptplan.Schedule {
 	if s.NoPreemption {
 		return nil
 	}
-	return preempt.Space{Share: preemptedShare, ExactTimers: s.ExactTimers}.Draw(seed)
+	return preemptplan.Space{Share: preemptedShare, ExactTimers: s.ExactTimers}.Draw(seed)
 }
 
 // isolateTests returns the function that gives the next test fresh random draws and budgets. Otherwise a failure would
 // seem to need switches in earlier tests, which only shift its draws.
-func isolateTests(w *sim.World, seed uint64, preemption *interleave.Node) func() {
+func isolateTests(w *sim.World, seed uint64, preemption *preemptexec.Node) func() {
 	seeds := sim.NewStream(seed, "tests")
 	return func() {
 		// The only node stands still in a system call, so no generator is in use, as between handlers.
@@ -39,7 +39,7 @@ func isolateTests(w *sim.World, seed uint64, preemption *interleave.Node) func()
 
 // ShrinkSchedule reruns the tests to find the goroutine switches that one of a run's failures needs. It returns nil if
 // the failure needs none, and the seed's strategy if it finds no short list.
-func (s *Suite) ShrinkSchedule(r *Run, f Failure) *preempt.Schedule {
+func (s *Suite) ShrinkSchedule(r *Run, f Failure) *preemptplan.Schedule {
 	schedule := s.drawSchedule(r.Seed)
 	if schedule == nil {
 		return nil
@@ -47,7 +47,7 @@ func (s *Suite) ShrinkSchedule(r *Run, f Failure) *preempt.Schedule {
 	quiet := *s
 	quiet.Begins = nil
 	runs := min(max(int(shrinkCPU/(r.cpu+1)), minShrinkRuns), maxShrinkRuns)
-	return preempt.Shrink(schedule, runs, func(candidate *preempt.Schedule, log *preempt.Log) bool {
+	return preemptplan.Shrink(schedule, runs, func(candidate *preemptplan.Schedule, log *preemptplan.Log) bool {
 		return slices.ContainsFunc(quiet.runSchedule(r.Seed, candidate, log, nil).Failures(), f.isPartOf)
 	})
 }

@@ -10,9 +10,9 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
-	"github.com/seedbed-sim/seedbed/internal/cache"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 func TestPreemption(t *testing.T) {
@@ -34,10 +34,10 @@ func TestPreemption(t *testing.T) {
 		s.ExactTimers = true
 		checkPasses(t, s, 100)
 	})
-	for strategy, name := range preempt.StrategyNames {
+	for strategy, name := range preemptplan.StrategyNames {
 		t.Run(name+" finds a bug alone", func(t *testing.T) {
 			s := races("-test.run=DoubleClose")
-			schedule := &preempt.Schedule{Strategy: preempt.Strategy(strategy), Period: 8, Depth: 2}
+			schedule := &preemptplan.Schedule{Strategy: preemptplan.Strategy(strategy), Period: 8, Depth: 2}
 			for seed := uint64(1); s.runSchedule(seed, schedule, nil, nil).Passed(); seed++ {
 				require.Less(t, seed, uint64(200))
 			}
@@ -79,7 +79,7 @@ func checkReplays(t *testing.T, s *Suite) {
 		if schedule == nil {
 			continue
 		}
-		var drawn, replayed preempt.Log
+		var drawn, replayed preemptplan.Log
 		first := s.runSchedule(seed, schedule, &drawn, nil)
 		schedule.Switches = drawn.Switches()
 		again := s.runSchedule(seed, schedule, &replayed, nil)

@@ -15,8 +15,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/assertions"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

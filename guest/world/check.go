@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
-	"github.com/seedbed-sim/seedbed/internal/workload"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/workload"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest"
-	"github.com/seedbed-sim/seedbed/internal/placeholders"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/placeholders"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

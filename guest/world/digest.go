@@ -11,7 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
-	"github.com/seedbed-sim/seedbed/internal/provenance"
+	"github.com/seedbed-sim/seedbed/internal/contract/provenance"
 )
 
 // digest computes harness.Scenario.Digest from everything that a world reads from files, and collects Scenario.Programs.

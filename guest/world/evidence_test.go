@@ -12,7 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/workload"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 )
 
 // declarations has a spec for each field that declares something which runs could leave unexercised.

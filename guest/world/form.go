@@ -17,8 +17,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
-	"github.com/seedbed-sim/seedbed/internal/workload"
-	"github.com/seedbed-sim/seedbed/internal/yamlform"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 

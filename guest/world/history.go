@@ -11,8 +11,8 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/histories"
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	"github.com/seedbed-sim/seedbed/internal/workload"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

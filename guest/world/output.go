@@ -9,10 +9,10 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/guest/internal/stall"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/interleave"
-	"github.com/seedbed-sim/seedbed/internal/logline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -224,7 +224,7 @@ func newEventReporter(r *harness.Run, id sim.NodeID) func(kind, subject string) 
 		switch {
 		case r.World.Now() >= r.QuietFrom():
 		case slices.Contains(stall.Events, kind) && (!stalls || !isFaultPhase(r, 0)): // picks would be wasted on startup code
-		case kind == interleave.LockEvent || kind == interleave.RelockEvent:
+		case kind == preemptexec.LockEvent || kind == preemptexec.RelockEvent:
 			r.ReportEvent(id, kind+" "+subject)
 		default:
 			r.ReportEvent(id, strings.TrimSpace(kind+" "+logline.Template(subject)))

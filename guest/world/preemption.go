@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/guest/internal/stall"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/interleave"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -25,7 +25,7 @@ const workloadNode = "workload"
 func (w *World) addPreemption(s *harness.Scenario) {
 	if !w.Faults.NoPreemption {
 		pauses := slices.ContainsFunc(s.Space.Faults, func(k nemesis.FaultKind) bool { return k.Kind == "pause" })
-		s.Space.Preemption = preempt.Space{Share: preemptedShare, ExactTimers: w.Faults.ExactTimers || !pauses}
+		s.Space.Preemption = preemptplan.Space{Share: preemptedShare, ExactTimers: w.Faults.ExactTimers || !pauses}
 	}
 	fits := s.Fits
 	s.Fits = func(p nemesis.Plan) error {
@@ -36,7 +36,7 @@ func (w *World) addPreemption(s *harness.Scenario) {
 	}
 }
 
-func (w *World) checkSwitches(switches []preempt.Switch) error {
+func (w *World) checkSwitches(switches []preemptplan.Switch) error {
 	known := names(w.Nodes, func(n Node) string { return n.Name })
 	if w.Workload.Program != "" {
 		known = append(known, workloadNode)
@@ -50,13 +50,13 @@ func (w *World) checkSwitches(switches []preempt.Switch) error {
 }
 
 // preemptServer confines holds to the fault phase, so that they cannot delay the progress that is due after it.
-func (w *World) preemptServer(r *harness.Run, id sim.NodeID) *interleave.Node {
+func (w *World) preemptServer(r *harness.Run, id sim.NodeID) *preemptexec.Node {
 	space := &r.Scenario.Space
 	exempt := len(space.Groups) > 0 && space.Exempts("pause", id)
 	c := newPreemptionConfig(r, w.Nodes[id-1].Name)
 	c.MayHold = func(hold time.Duration) bool { return !exempt && isFaultPhase(r, hold) }
-	c.LockEvents = stall.IsAwaited(r.Plan, interleave.LockEvent, interleave.RelockEvent)
-	return interleave.NewNode(c)
+	c.LockEvents = stall.IsAwaited(r.Plan, preemptexec.LockEvent, preemptexec.RelockEvent)
+	return preemptexec.NewNode(c)
 }
 
 // isFaultPhase reports whether the fault phase has begun, and lasts for at least so long.
@@ -67,12 +67,12 @@ func isFaultPhase(r *harness.Run, left time.Duration) bool {
 }
 
 // preemptWorkload allows no holds, since no fault strikes the workload.
-func preemptWorkload(r *harness.Run) *interleave.Node {
-	return interleave.NewNode(newPreemptionConfig(r, workloadNode))
+func preemptWorkload(r *harness.Run) *preemptexec.Node {
+	return preemptexec.NewNode(newPreemptionConfig(r, workloadNode))
 }
 
-func newPreemptionConfig(r *harness.Run, name string) interleave.Config {
-	return interleave.Config{
+func newPreemptionConfig(r *harness.Run, name string) preemptexec.Config {
+	return preemptexec.Config{
 		Schedule: r.Plan.Preemption, Seed: r.Plan.Seed, Name: name, Log: r.SwitchLog,
 		MayHold: func(time.Duration) bool { return false },
 	}

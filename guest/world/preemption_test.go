@@ -10,8 +10,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -58,12 +58,12 @@ func TestACorrectCounterSurvivesPreemption(t *testing.T) {
 
 	t.Run("hooks alone change nothing", func(t *testing.T) {
 		plain, hooked, o := s.Plan(1), s.Plan(1), harness.Options{Deep: true}
-		plain.Preemption, hooked.Preemption = nil, &preempt.Schedule{Period: 1, Calls: true, Within: []string{"none"}}
+		plain.Preemption, hooked.Preemption = nil, &preemptplan.Schedule{Period: 1, Calls: true, Within: []string{"none"}}
 		assert.Equal(t, s.Run(plain, o).DeepHash, s.Run(hooked, o).DeepHash)
 	})
 	t.Run("no hold outlasts the faults", func(t *testing.T) {
 		p := s.Plan(1)
-		p.Preemption = &preempt.Schedule{Period: 1, LongestHold: time.Hour, HoldSites: sim.Million}
+		p.Preemption = &preemptplan.Schedule{Period: 1, LongestHold: time.Hour, HoldSites: sim.Million}
 		r := s.Run(p, harness.Options{})
 		assert.Equal(t, checkers.Valid, r.Verdict, r.Line())
 	})

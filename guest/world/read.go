@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
-	"github.com/seedbed-sim/seedbed/internal/yamlform"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
 )
 
 // Read reads a world from a file. An error names the file, the line and the field.

@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/placeholders"
-	"github.com/seedbed-sim/seedbed/internal/workload"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/placeholders"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 )
 
 // listPlaceholders returns those that the request of an operation can use.

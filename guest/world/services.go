@@ -12,8 +12,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/placeholders"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/placeholders"
 	_ "github.com/seedbed-sim/seedbed/internal/services/kafka" // registers its kind
 	_ "github.com/seedbed-sim/seedbed/internal/services/s3"    // registers its kind
 	"github.com/seedbed-sim/seedbed/nemesis"

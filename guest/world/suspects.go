@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/stacks"
+	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 )
 
 // annotateHangs adds the goroutines that matter to a scenario's notes on failures.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
-	"github.com/seedbed-sim/seedbed/internal/checkout"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/checkout"
 )
 
 // Version is one version of a group's program. What it leaves empty is as the group has it.

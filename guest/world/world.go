@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest"
-	"github.com/seedbed-sim/seedbed/internal/codecover"
-	"github.com/seedbed-sim/seedbed/internal/collect"
-	"github.com/seedbed-sim/seedbed/internal/yamlform"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/host/codecover"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

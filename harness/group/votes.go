@@ -2,7 +2,7 @@ package group
 
 import (
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/internal/monitor"
+	"github.com/seedbed-sim/seedbed/internal/check/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/sim"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/guest/build"
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
 
 const buildHelp = `Compile a main package for simulated nodes, without changing any file of its module. Cluster specs and "try" do this

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/internal/scaffold"
+	"github.com/seedbed-sim/seedbed/internal/commands/scaffold"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
 
 const initHelp = `Write a first test for the Go module in DIRECTORY (by default the current one). No file is ever overwritten.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/suite"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/junit"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
+	"github.com/seedbed-sim/seedbed/internal/frontend/junit"
 )
 
 // Outcomes of packages and tests, as --json prints them.
@@ -51,7 +51,7 @@ type testFailure struct {
 	Report string `json:"report"`
 	Again  string `json:"again"`
 	// Switches are the goroutine switches that the failure needs. Report ends with them.
-	Switches []preempt.Switch `json:"switches,omitempty"`
+	Switches []preemptplan.Switch `json:"switches,omitempty"`
 }
 
 func (f testFailure) String() string { return fmt.Sprintf("%s  again: %s\n", f.Report, f.Again) }

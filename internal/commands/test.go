@@ -20,12 +20,12 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/suite"
 	"github.com/seedbed-sim/seedbed/guest/world"
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/internal/junit"
-	"github.com/seedbed-sim/seedbed/internal/logline"
-	"github.com/seedbed-sim/seedbed/internal/preempt"
-	"github.com/seedbed-sim/seedbed/internal/seeds"
-	"github.com/seedbed-sim/seedbed/internal/shortage"
+	"github.com/seedbed-sim/seedbed/internal/base/seeds"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/frontend/junit"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 )
 
 const testHelp = `Run unmodified Go tests on a simulated machine, once per seed. The seed determines the order of tests, goroutine scheduling,
@@ -334,7 +334,7 @@ func (t *testCommand) describeFailure(p build.Package, s *suite.Suite, r *suite.
 		failure.Switches = schedule.Switches
 		failure.Report += "  preemption: " + strings.ReplaceAll(schedule.String(), "\n", "\n  ") + "\n"
 	}
-	if slices.ContainsFunc(failure.Switches, func(s preempt.Switch) bool { return s.Hold > 0 }) {
+	if slices.ContainsFunc(failure.Switches, func(s preemptplan.Switch) bool { return s.Hold > 0 }) {
 		failure.Report += "  if the test means to rely on timing, use --exact-timers\n"
 	}
 	return failure

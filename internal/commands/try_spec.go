@@ -13,8 +13,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/internal/sabotage"
+	"github.com/seedbed-sim/seedbed/internal/commands/sabotage"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
 
 // isSpec allows for a suffix such as @with=MODULE:VERSION.

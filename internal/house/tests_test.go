@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	seedPackage = module + "internal/rapidseed"
-	tierPackage = module + "internal/testtier"
+	seedPackage = module + "internal/testkit/rapidseed"
+	tierPackage = module + "internal/testkit/testtier"
 )
 
 // propertyPackages run property tests on behalf of their importers.

@@ -3,7 +3,7 @@ package kafka
 import (
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // producerTable is what a partition's log implies about idempotent producers and their transactions (KIP-98).

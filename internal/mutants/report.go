@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // Verdict is what an outcome comes to. Those in capitals are failures.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	core "github.com/seedbed-sim/seedbed/internal/kafka"
 	"github.com/seedbed-sim/seedbed/sim"
 )

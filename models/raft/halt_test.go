@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -1,4 +1,4 @@
-// The chance of the failure over time, measured by branching the run: see internal/chance.
+// The chance of the failure over time, measured by branching the run: see internal/search/chance.
 
 import {el, time, grouped, count, shown} from "./text.js";
 

@@ -1,4 +1,4 @@
-// The level of a line of a program's output. This mirrors internal/logline, and TestOutputInBrowser compares the two.
+// The level of a line of a program's output. This mirrors internal/inspect/logline, and TestOutputInBrowser compares the two.
 
 export const levelNames = ["", "debug", "info", "warn", "error", "fatal"];
 const [info, error, fatal] = [2, 4, 5];

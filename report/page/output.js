@@ -90,7 +90,7 @@ function matcher(text) {
 	}
 }
 
-// trouble matches the file events that show without being asked for: see internal/fileop.
+// trouble matches the file events that show without being asked for: see internal/contract/fileop.
 const trouble = /^(?:"(?:[^"\\]|\\.)*"|[^ ]+): .* lost\b| failed: (?:input\/output error|no space left on device|read-only file system)/;
 
 function collect(all, run, i, step) {
@@ -102,7 +102,7 @@ function collect(all, run, i, step) {
 	}
 }
 
-// describeStep mirrors the function of that name in internal/runlog.
+// describeStep mirrors the function of that name in internal/inspect/runlog.
 function describeStep(columns, i, text) {
 	const unquoted = word => word.replace(/^"|"$/g, "");
 	switch (columns.kind[i]) {

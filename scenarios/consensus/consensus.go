@@ -11,10 +11,10 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/replica"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -118,7 +118,7 @@ func (p *Protocol) newScenario() *harness.Scenario {
 		p.bend(s)
 	}
 	if p.limited {
-		logcheck.WithOddLimits(s)
+		quorumcheck.WithOddLimits(s)
 	}
 	if p.anomaly != "" {
 		p.demonstrate(s)

@@ -5,11 +5,11 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/paxos"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -42,13 +42,13 @@ func drawQuorums(o group.Options) (phase1, phase2 int) {
 // watchPaxosTraffic returns the checks of messages and snapshots. A group that changes decides by majorities.
 func watchPaxosTraffic(changes bool) func(r *harness.Run) {
 	return func(r *harness.Run) {
-		o, rules := memberOptions(r), logcheck.QuorumRules{Classify: classifyPaxos}
+		o, rules := memberOptions(r), quorumcheck.QuorumRules{Classify: classifyPaxos}
 		if !changes {
 			rules.Election, rules.Replication = drawQuorums(o)
 		}
-		logcheck.WatchQuorums(r, r.World.Node, rules)
-		logcheck.WatchSnapshots[replicated.Committed](r, r.World.Node)
-		logcheck.WatchBatches(r, o.MaxBatch, func(msg sim.Message) int {
+		quorumcheck.WatchQuorums(r, r.World.Node, rules)
+		quorumcheck.WatchSnapshots[replicated.Committed](r, r.World.Node)
+		quorumcheck.WatchBatches(r, o.MaxBatch, func(msg sim.Message) int {
 			if m, ok := msg.(*paxos.Accept); ok {
 				return len(m.Entries)
 			}
@@ -57,14 +57,14 @@ func watchPaxosTraffic(changes bool) func(r *harness.Run) {
 	}
 }
 
-func classifyPaxos(msg sim.Message, _ sim.NodeID) logcheck.Reply {
+func classifyPaxos(msg sim.Message, _ sim.NodeID) quorumcheck.Reply {
 	switch m := msg.(type) {
 	case *paxos.Promise:
-		return logcheck.Reply{Vote: true, Term: m.Ballot}
+		return quorumcheck.Reply{Vote: true, Term: m.Ballot}
 	case *paxos.Acceptance:
-		return logcheck.Reply{Term: m.Ballot, Index: m.Has}
+		return quorumcheck.Reply{Term: m.Ballot, Index: m.Has}
 	}
-	return logcheck.Reply{}
+	return quorumcheck.Reply{}
 }
 
 // strikeAtChanges has faults strike who has just got to know of a change.

@@ -3,9 +3,9 @@ package consensus
 import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -19,7 +19,7 @@ var raftMembers = group.Protocol{Most: raft.MaxMembers, Node: func(o group.Optio
 }}
 
 func watchRaftTraffic(r *harness.Run) {
-	logcheck.WatchQuorums(r, r.World.Node, logcheck.QuorumRules{Classify: logcheck.ClassifyRaft})
-	logcheck.WatchBatches(r, memberOptions(r).MaxBatch, logcheck.RaftEntries)
-	logcheck.WatchSnapshots[raft.SnapshotTaken](r, r.World.Node)
+	quorumcheck.WatchQuorums(r, r.World.Node, quorumcheck.QuorumRules{Classify: quorumcheck.ClassifyRaft})
+	quorumcheck.WatchBatches(r, memberOptions(r).MaxBatch, quorumcheck.RaftEntries)
+	quorumcheck.WatchSnapshots[raft.SnapshotTaken](r, r.World.Node)
 }

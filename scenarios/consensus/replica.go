@@ -6,9 +6,9 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/replica"
 	"github.com/seedbed-sim/seedbed/models/replicated"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -112,7 +112,7 @@ func watchCopiedEntries(r *harness.Run) {
 }
 
 func watchShipments(r *harness.Run) {
-	logcheck.WatchBatches(r, memberOptions(r).MaxBatch, func(msg sim.Message) int {
+	quorumcheck.WatchBatches(r, memberOptions(r).MaxBatch, func(msg sim.Message) int {
 		if m, ok := msg.(*replica.Ship); ok {
 			return len(m.Entries)
 		}

@@ -5,26 +5,26 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
-	"github.com/seedbed-sim/seedbed/internal/monitor"
+	"github.com/seedbed-sim/seedbed/internal/check/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/models/vr"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 func watchVRTraffic(r *harness.Run) {
-	logcheck.WatchQuorums(r, r.World.Node, logcheck.QuorumRules{Classify: classifyVR})
+	quorumcheck.WatchQuorums(r, r.World.Node, quorumcheck.QuorumRules{Classify: classifyVR})
 }
 
-func classifyVR(msg sim.Message, _ sim.NodeID) logcheck.Reply {
+func classifyVR(msg sim.Message, _ sim.NodeID) quorumcheck.Reply {
 	switch m := msg.(type) {
 	case *vr.DoViewChange:
-		return logcheck.Reply{Vote: true, Term: m.View}
+		return quorumcheck.Reply{Vote: true, Term: m.View}
 	case *vr.PrepareOK:
-		return logcheck.Reply{Term: m.View, Index: m.Last}
+		return quorumcheck.Reply{Term: m.View, Index: m.Last}
 	}
-	return logcheck.Reply{}
+	return quorumcheck.Reply{}
 }
 
 // recovery is that of a replica that has lost its log, as the network sees it.
@@ -64,7 +64,7 @@ func watchRecoveryTraffic(r *harness.Run) {
 		}
 		c.running = false
 		answered := func(id sim.NodeID) bool { return slices.Contains(c.answered, id) }
-		quorum := logcheck.IsQuorum(c.group, nemesis.Majority, answered)
+		quorum := quorumcheck.IsQuorum(c.group, nemesis.Majority, answered)
 		heard.Check(quorum && c.primary, func() string {
 			return fmt.Sprintf("%v ends its recovery with answers from %v, of %v; a primary is among them: %t",
 				s.Node, c.answered, c.group, c.primary)

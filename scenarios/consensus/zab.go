@@ -6,10 +6,10 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/models/zab"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -112,19 +112,19 @@ func watchPrimaries(r *harness.Run) {
 }
 
 func watchZabTraffic(r *harness.Run) {
-	classify := func(msg sim.Message, receiver sim.NodeID) logcheck.Reply {
+	classify := func(msg sim.Message, receiver sim.NodeID) quorumcheck.Reply {
 		switch m := msg.(type) {
 		case *zab.AckEpoch:
 			leader := r.World.Node(receiver).(*replicated.Server).Member()
 			if leader.(sim.Inspector).Inspect().(zab.Standing).Current < m.Epoch { // else discovery has ended without it
-				return logcheck.Reply{Vote: true, Term: m.Epoch}
+				return quorumcheck.Reply{Vote: true, Term: m.Epoch}
 			}
 		case *zab.Ack:
-			return logcheck.Reply{Term: m.Epoch, Index: m.Last}
+			return quorumcheck.Reply{Term: m.Epoch, Index: m.Last}
 		}
-		return logcheck.Reply{}
+		return quorumcheck.Reply{}
 	}
-	logcheck.WatchQuorums(r, r.World.Node, logcheck.QuorumRules{Classify: classify, SynchronizesFirst: true})
+	quorumcheck.WatchQuorums(r, r.World.Node, quorumcheck.QuorumRules{Classify: classify, SynchronizesFirst: true})
 }
 
 // whileEpochsBegin has faults strike members that have just accepted an epoch, or begun to lead one. Some are cut off for about as long as an

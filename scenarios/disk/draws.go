@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/disksim"
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 

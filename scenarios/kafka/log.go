@@ -8,8 +8,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/check/workload"
 	core "github.com/seedbed-sim/seedbed/internal/kafka"
-	"github.com/seedbed-sim/seedbed/internal/workload"
 	"github.com/seedbed-sim/seedbed/models/kafka"
 	"github.com/seedbed-sim/seedbed/sim"
 )

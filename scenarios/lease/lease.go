@@ -10,13 +10,13 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/lease"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -136,7 +136,7 @@ func buildCluster(r *harness.Run, c setup) {
 	})
 	r.AddBystander(func(sim.NodeID) sim.Node { return lease.NewStore(c.fences) })
 	if r.Scenario.Anomaly == "" {
-		logcheck.WatchSnapshots[raft.SnapshotTaken](r, r.World.Node)
+		quorumcheck.WatchSnapshots[raft.SnapshotTaken](r, r.World.Node)
 	} else { // nothing happens to servers, so the first leader stays
 		r.Checks.Always("a leader has all entries committed in earlier terms").Waive()
 	}

@@ -3,10 +3,10 @@ package raft
 import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -38,10 +38,10 @@ func withChanges(name, doc string, p group.Protocol) *harness.Scenario {
 		watchUndone(r)
 		watchAnswering(r)
 		build(r)
-		logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
+		quorumcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
 		watchConfigurations(r)
 	}
-	return logcheck.WithOddLimits(s)
+	return quorumcheck.WithOddLimits(s)
 }
 
 // watchChanges checks that a leader leaves the group as it is until it has committed an entry of its term: else a change of an earlier leader

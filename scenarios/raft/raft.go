@@ -7,10 +7,10 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -93,8 +93,8 @@ func withRare(s *harness.Scenario) *harness.Scenario {
 	s.Build = func(r *harness.Run) {
 		watchRare(r)
 		build(r)
-		logcheck.WatchQuorums(r, unwrapServers(r), logcheck.QuorumRules{Classify: logcheck.ClassifyRaft})
-		logcheck.WatchBatches(r, memberOptions(r).MaxBatch, logcheck.RaftEntries)
+		quorumcheck.WatchQuorums(r, unwrapServers(r), quorumcheck.QuorumRules{Classify: quorumcheck.ClassifyRaft})
+		quorumcheck.WatchBatches(r, memberOptions(r).MaxBatch, quorumcheck.RaftEntries)
 	}
 	return s
 }
@@ -103,7 +103,7 @@ func withRare(s *harness.Scenario) *harness.Scenario {
 func memberOptions(r *harness.Run) group.Options { return group.Draw(r, group.LimitsOf(r.Plan)) }
 
 // unwrapServers returns the servers of a run without their watchers.
-func unwrapServers(r *harness.Run) logcheck.Nodes {
+func unwrapServers(r *harness.Run) quorumcheck.Nodes {
 	return func(id sim.NodeID) sim.Node { return r.World.Node(id).(*answering).server }
 }
 
@@ -124,10 +124,10 @@ func withRecordLimits(s *harness.Scenario) *harness.Scenario {
 	s.Build = func(r *harness.Run) {
 		build(r)
 		if memberOptions(r).Limit > 0 {
-			logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
+			quorumcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
 		}
 	}
-	return logcheck.WithOddLimits(s)
+	return quorumcheck.WithOddLimits(s)
 }
 
 func watchRare(r *harness.Run) {

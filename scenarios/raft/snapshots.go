@@ -7,11 +7,11 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
-	"github.com/seedbed-sim/seedbed/internal/monitor"
+	"github.com/seedbed-sim/seedbed/internal/check/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -138,9 +138,9 @@ func withSnapshots(s *harness.Scenario) *harness.Scenario {
 			_, booting = s.Payload.(replicated.Recovered)
 		})
 		build(r)
-		logcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
+		quorumcheck.WatchSnapshots[raft.SnapshotTaken](r, unwrapServers(r))
 		watchSnapshotLimits(r)
 	}
 	tearSnapshots(s)
-	return logcheck.WithOddLimits(s)
+	return quorumcheck.WithOddLimits(s)
 }

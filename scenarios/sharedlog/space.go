@@ -7,10 +7,10 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
-	"github.com/seedbed-sim/seedbed/internal/logcheck"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/scenarios/internal/kit"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/quorumcheck"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -31,7 +31,7 @@ var ops = []nemesis.OpKind{
 // withExtremes adds legal extremes: unusual numbers of copies, and trims of all that there is, which leave storage nodes
 // without an entry that tells where the log ends.
 func withExtremes(s nemesis.Space) nemesis.Space {
-	s.Faults = append(slices.Clone(s.Faults), logcheck.OddLimits)
+	s.Faults = append(slices.Clone(s.Faults), quorumcheck.OddLimits)
 	s.OpKinds = append(slices.Clone(s.OpKinds), nemesis.OpKind{Kind: "trim-tail", Weight: 1})
 	return s
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/simtest/clustertest"
 )
 
-const specs = "../../internal/verify/testdata/"
+const specs = "../../internal/search/verify/testdata/"
 
 // TestCluster is a user's test. TestFindShrinkAndKeep runs it in other processes, on a spec with a bug too.
 func TestCluster(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/cmdline"
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
 
 func main() {

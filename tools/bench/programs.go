@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/internal/preempt"
+	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -58,7 +58,7 @@ func (b *bench) writeCorpus(p program, size int, preempted sim.PPM) (corpus, err
 		return corpus{}, err
 	}
 	link := netsim.Link{Latency: netsim.Latency{Shape: netsim.Constant, Min: time.Millisecond}}
-	schedules := preempt.Space{Share: preempted, ExactTimers: true} // holds would change the amount of work
+	schedules := preemptplan.Space{Share: preempted, ExactTimers: true} // holds would change the amount of work
 	for seed := uint64(1); seed <= uint64(size); seed++ {
 		plan, err := json.Marshal(nemesis.Plan{
 			Scenario: "seedbed.yaml", Seed: seed, Nodes: p.nodes, Duration: time.Second,

@@ -14,7 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 // flatMemory is an address space that can grow to its capacity.

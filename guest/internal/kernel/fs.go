@@ -8,7 +8,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 )
 
 // fileSystem is the file tree of a machine, with the syncs that are under way.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
-	"github.com/seedbed-sim/seedbed/internal/interleave"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -18,7 +18,7 @@ import (
 const Kind = "stall"
 
 // Events are those at which a goroutine can be stalled.
-var Events = []string{kernel.FsyncEvent, interleave.LockEvent, interleave.RelockEvent}
+var Events = []string{kernel.FsyncEvent, preemptexec.LockEvent, preemptexec.RelockEvent}
 
 // Stall suspends the goroutine that causes an event until the fault is healed.
 type Stall struct{ nemesis.Target }

@@ -1,6 +1,6 @@
 package tcp
 
-import captured "github.com/seedbed-sim/seedbed/internal/packet"
+import captured "github.com/seedbed-sim/seedbed/internal/contract/packet"
 
 var capturedKinds = [...]captured.Kind{
 	carries: captured.Segment, ends: captured.FIN, opens: captured.SYN, answers: captured.SYNACK, probes: captured.Probe, resets: captured.RST,

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 )
 
 // Whatever parts of a stream arrive, and in whatever order, what is read is the stream, and no more is kept than the window holds.

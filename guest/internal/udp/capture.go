@@ -2,7 +2,7 @@ package udp
 
 import (
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
-	"github.com/seedbed-sim/seedbed/internal/packet"
+	"github.com/seedbed-sim/seedbed/internal/contract/packet"
 )
 
 // Capture describes the datagram for a recording.

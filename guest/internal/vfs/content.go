@@ -2,8 +2,8 @@ package vfs
 
 import (
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/internal/fileop"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

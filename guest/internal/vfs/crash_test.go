@@ -13,8 +13,8 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim/disktest"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/internal/fileop"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

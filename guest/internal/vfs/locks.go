@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 )
 
 // LockKind is the strength of an advisory lock.

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
-	_ "github.com/seedbed-sim/seedbed/internal/rapidseed"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 )
 
 // slot is a name in a directory, which is known by its inode number.

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 )
 
 // Create makes a file of any type at a place. Of the attributes, it takes Mode, Device and Target.

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/internal/fileop"
-	"github.com/seedbed-sim/seedbed/internal/volume"
+	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 )
 
 // This file reports operations on the disk to the observer of a run. Callers check Mount.watch first, so other runs pay for no paths

@@ -16,7 +16,7 @@ import (
 	"github.com/tetratelabs/wazero"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/jit"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 // TestTranslatedCodeAgreesWithTheInterpreter runs random functions with every numeric and memory instruction, deep

@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
-	"github.com/seedbed-sim/seedbed/internal/wire"
 )
 
 func init() {

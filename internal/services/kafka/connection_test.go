@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
+	"github.com/seedbed-sim/seedbed/internal/inspect/wire/wiretest"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
-	"github.com/seedbed-sim/seedbed/internal/wire"
-	"github.com/seedbed-sim/seedbed/internal/wire/wiretest"
 )
 
 func withSize(frame []byte) []byte {

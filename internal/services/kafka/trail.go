@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 	"github.com/seedbed-sim/seedbed/sim"
 )

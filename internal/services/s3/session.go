@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/internal/s3route"
+	"github.com/seedbed-sim/seedbed/internal/contract/s3route"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
 	"github.com/seedbed-sim/seedbed/sim"
 )

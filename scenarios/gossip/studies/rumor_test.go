@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/seedbed-sim/seedbed/internal/measured"
-	"github.com/seedbed-sim/seedbed/internal/testtier"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/scenarios/gossip/studies"
+	"github.com/seedbed-sim/seedbed/scenarios/internal/measured"
 )
 
 var all = measured.Studies(studies.Studies())
