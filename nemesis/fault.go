@@ -57,6 +57,8 @@ type Kind[F Fault] struct {
 	// Scripted says that a search writes such faults into plans, within what the space tolerates. They are never drawn, so
 	// the kind needs no Draw, and FaultNames omits it.
 	Scripted bool
+	// ModelOnly marks a kind that acts on particular models, and means nothing to real programs.
+	ModelOnly bool
 	// StrikesDown says that the fault strikes nodes that are down, too. Others are moot there.
 	StrikesDown bool
 	// FindsNodes says that the fault names no nodes, and that its Strike passes over those that Scene.Exempts.

@@ -70,7 +70,7 @@ func register[F Fault](k Kind[F]) {
 func (k Kind[F]) eraseType() Kind[Fault] {
 	erased := Kind[Fault]{
 		Name: k.Name, Nodes: max(k.Nodes, 1), FindsNodes: k.FindsNodes, Usual: k.Usual, Brief: k.Brief, Late: k.Late,
-		Scripted: k.Scripted, StrikesDown: k.StrikesDown, Pauses: k.Pauses, Story: k.Story, During: k.During,
+		Scripted: k.Scripted, StrikesDown: k.StrikesDown, Pauses: k.Pauses, Story: k.Story, During: k.During, ModelOnly: k.ModelOnly,
 		Fields: func(f *Fault, c *Codec) {
 			own, _ := (*f).(F) // nil while it is read
 			if k.Fields(&own, c); c.in != nil {
@@ -161,6 +161,12 @@ func FaultNames() []string {
 		}
 	}
 	return names
+}
+
+// IsModelOnly reports whether the kind of this name is registered with [Kind.ModelOnly].
+func IsModelOnly(name string) bool {
+	k := kindNamed(name)
+	return k != nil && k.ModelOnly
 }
 
 // kindNamed returns nil if there is none.

@@ -47,6 +47,9 @@ func shortName(t reflect.Type) string {
 var cameFrom = map[string]string{
 	"github.com/seedbed-sim/seedbed/models/replicated": "github.com/seedbed-sim/seedbed/models/raft",
 
+	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster": "github.com/seedbed-sim/seedbed/guest/world",
+	"github.com/seedbed-sim/seedbed/guest/world/internal/load":    "github.com/seedbed-sim/seedbed/guest/world",
+
 	"github.com/seedbed-sim/seedbed/internal/check/topic":          "github.com/seedbed-sim/seedbed/internal/topic",
 	"github.com/seedbed-sim/seedbed/internal/check/workload":       "github.com/seedbed-sim/seedbed/internal/workload",
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan": "github.com/seedbed-sim/seedbed/internal/preempt",

@@ -131,15 +131,9 @@ func (w *World) checkFaults() error {
 	return cmp.Or(errs...)
 }
 
-// modelKinds are the faults that belong to built-in models, so an error in a spec does not suggest them.
-var modelKinds = []string{
-	"hand_over", "odd_limits", "reseat", "remove", "replace_disk", "zone_outage", "forget",
-	"blind", "takeover", "comeback", "surge", "slow_machine", "lost_machines", "cold_caches",
-}
-
 func (w *World) checkFaultKind(path, kind string) error {
 	if kinds := nemesis.FaultNames(); !slices.Contains(kinds, kind) {
-		kinds = slices.DeleteFunc(kinds, func(name string) bool { return slices.Contains(modelKinds, name) })
+		kinds = slices.DeleteFunc(kinds, nemesis.IsModelOnly)
 		return w.errorAt(path, "there is no fault %q; the kinds are: %s", kind, strings.Join(kinds, ", "))
 	}
 	return nil

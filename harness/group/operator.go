@@ -20,7 +20,7 @@ func (f HandOver) String() string { return fmt.Sprintf("HandOver{%s}", f.Target)
 
 func init() {
 	nemesis.Register(nemesis.Kind[HandOver]{
-		Name:   "hand_over",
+		Name: "hand_over", ModelOnly: true,
 		Fields: func(f *HandOver, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw:   func(f *HandOver, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Target = d.Target() },
 		Strike: func(f HandOver, on *nemesis.Scene, node sim.NodeID, _ time.Duration) func() {
@@ -63,7 +63,7 @@ func (f Reseat) String() string {
 
 func init() {
 	nemesis.Register(nemesis.Kind[Reseat]{
-		Name: "reseat",
+		Name: "reseat", ModelOnly: true,
 		Fields: func(f *Reseat, c *nemesis.Codec) {
 			c.Target(&f.Target)
 			c.Nodes("with", &f.With)
@@ -97,7 +97,7 @@ func init() {
 		Late:        true,
 	})
 	nemesis.Register(nemesis.Kind[Remove]{
-		Name:   "remove",
+		Name: "remove", ModelOnly: true,
 		Fields: func(f *Remove, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw:   func(f *Remove, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Target = d.Target() },
 		Strike: func(f Remove, on *nemesis.Scene, node sim.NodeID, _ time.Duration) func() {
@@ -107,7 +107,7 @@ func init() {
 		Late:        true,
 	})
 	nemesis.Register(nemesis.Kind[ReplaceDisk]{
-		Name:    "replace_disk",
+		Name: "replace_disk", ModelOnly: true,
 		Usual:   nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: 500 * time.Millisecond, Max: 4 * time.Second}},
 		Brief:   nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: 200 * time.Millisecond, Max: time.Second}},
 		Fields:  func(f *ReplaceDisk, c *nemesis.Codec) { c.Target(&f.Target) },

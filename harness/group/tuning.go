@@ -16,7 +16,7 @@ func (f OddLimits) String() string { return fmt.Sprintf("OddLimits{%d}", f.Size)
 
 func init() {
 	nemesis.Register(nemesis.Kind[OddLimits]{
-		Name:   "odd_limits",
+		Name: "odd_limits", ModelOnly: true,
 		Fields: func(f *OddLimits, c *nemesis.Codec) { c.Number("size", &f.Size, 1, 1<<16) },
 		Draw: func(f *OddLimits, d *nemesis.Drawing, _ nemesis.FaultKind) {
 			f.Size = []int64{1, 2, 3, 5, 7}[d.Below(5)]

@@ -29,7 +29,7 @@ func (f ZoneOutage) String() string {
 
 func init() {
 	nemesis.Register(nemesis.Kind[ZoneOutage]{
-		Name:  "zone_outage",
+		Name: "zone_outage", ModelOnly: true,
 		Usual: nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: time.Second, Max: 8 * time.Second}},
 		Fields: func(f *ZoneOutage, c *nemesis.Codec) {
 			c.Target(&f.Target)

@@ -187,7 +187,7 @@ func (f Forget) String() string { return fmt.Sprintf("Forget{%s for %v}", f.Targ
 
 func init() {
 	nemesis.Register(nemesis.Kind[Forget]{
-		Name: "forget",
+		Name: "forget", ModelOnly: true,
 		Usual: nemesis.FaultKind{
 			Window: nemesis.Range[time.Duration]{Min: 200 * time.Millisecond, Max: 4 * time.Second},
 			By:     nemesis.Range[time.Duration]{Min: time.Millisecond, Max: 100 * time.Millisecond},

@@ -18,7 +18,7 @@ func (f Blind) String() string { return fmt.Sprintf("Blind{%s}", f.Target) }
 
 func init() {
 	nemesis.Register(nemesis.Kind[Blind]{
-		Name:   "blind",
+		Name: "blind", ModelOnly: true,
 		Usual:  nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: 500 * time.Millisecond, Max: 10 * time.Second}},
 		Fields: func(f *Blind, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw:   func(f *Blind, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Target = d.Target() },

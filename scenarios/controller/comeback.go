@@ -20,7 +20,7 @@ func (f Comeback) String() string { return fmt.Sprintf("Comeback{%s}", f.Target)
 
 func init() {
 	nemesis.Register(nemesis.Kind[Comeback]{
-		Name:   "comeback",
+		Name: "comeback", ModelOnly: true,
 		Usual:  nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: 4 * time.Second, Max: 10 * time.Second}},
 		Fields: func(f *Comeback, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw: func(f *Comeback, _ *nemesis.Drawing, _ nemesis.FaultKind) {

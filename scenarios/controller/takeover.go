@@ -18,7 +18,7 @@ func (f Takeover) String() string { return fmt.Sprintf("Takeover{%s}", f.Target)
 
 func init() {
 	nemesis.Register(nemesis.Kind[Takeover]{
-		Name:   "takeover",
+		Name: "takeover", ModelOnly: true,
 		Usual:  nemesis.FaultKind{Window: nemesis.Range[time.Duration]{Min: 5 * time.Second, Max: 12 * time.Second}},
 		Fields: func(f *Takeover, c *nemesis.Codec) { c.Target(&f.Target) },
 		Draw: func(f *Takeover, d *nemesis.Drawing, _ nemesis.FaultKind) {

@@ -29,7 +29,7 @@ func (ColdCaches) String() string     { return "ColdCaches{}" }
 func init() {
 	window := nemesis.Range[time.Duration]{Min: time.Second, Max: 4 * time.Second}
 	nemesis.Register(nemesis.Kind[Surge]{
-		Name: "surge", Usual: nemesis.FaultKind{Window: window, Rate: nemesis.Range[sim.PPM]{Min: sim.Million / 2, Max: sim.Million}}, Late: true,
+		Name: "surge", ModelOnly: true, Usual: nemesis.FaultKind{Window: window, Rate: nemesis.Range[sim.PPM]{Min: sim.Million / 2, Max: sim.Million}}, Late: true,
 		Fields: func(f *Surge, c *nemesis.Codec) { c.Share("more_ppm", &f.More) },
 		Draw:   func(f *Surge, d *nemesis.Drawing, k nemesis.FaultKind) { f.More = d.Share(k.Rate) },
 		Strike: func(f Surge, on *nemesis.Scene, _ sim.NodeID, _ time.Duration) (heal func()) {
@@ -38,7 +38,7 @@ func init() {
 		},
 	})
 	nemesis.Register(nemesis.Kind[SlowMachine]{
-		Name: "slow_machine", Usual: nemesis.FaultKind{Window: window}, Late: true,
+		Name: "slow_machine", ModelOnly: true, Usual: nemesis.FaultKind{Window: window}, Late: true,
 		Fields: func(f *SlowMachine, c *nemesis.Codec) { c.Number("times", &f.Times, 2, 1000) },
 		Draw:   func(f *SlowMachine, d *nemesis.Drawing, _ nemesis.FaultKind) { f.Times = int64(10 + d.Below(41)) },
 		Strike: func(f SlowMachine, on *nemesis.Scene, _ sim.NodeID, _ time.Duration) (heal func()) {
@@ -46,7 +46,7 @@ func init() {
 		},
 	})
 	nemesis.Register(nemesis.Kind[LostMachines]{
-		Name: "lost_machines", Usual: nemesis.FaultKind{Window: window, Rate: nemesis.Range[sim.PPM]{Min: sim.Million / 2, Max: sim.Million / 2}}, Late: true,
+		Name: "lost_machines", ModelOnly: true, Usual: nemesis.FaultKind{Window: window, Rate: nemesis.Range[sim.PPM]{Min: sim.Million / 2, Max: sim.Million / 2}}, Late: true,
 		Fields: func(f *LostMachines, c *nemesis.Codec) { c.Share("share_ppm", &f.Share) },
 		Draw:   func(f *LostMachines, d *nemesis.Drawing, k nemesis.FaultKind) { f.Share = d.Share(k.Rate) },
 		Strike: func(f LostMachines, on *nemesis.Scene, _ sim.NodeID, _ time.Duration) (heal func()) {
@@ -55,7 +55,7 @@ func init() {
 		},
 	})
 	nemesis.Register(nemesis.Kind[ColdCaches]{
-		Name: "cold_caches", Late: true,
+		Name: "cold_caches", ModelOnly: true, Late: true,
 		Fields: func(*ColdCaches, *nemesis.Codec) {},
 		Draw:   func(*ColdCaches, *nemesis.Drawing, nemesis.FaultKind) {},
 		Strike: func(f ColdCaches, on *nemesis.Scene, _ sim.NodeID, _ time.Duration) (heal func()) {

@@ -1,17 +1,20 @@
-package world
+package scenarios
 
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
-// This package cannot import the models, so the manual's last two tables of faults stand in for them.
+// The manual's last two tables of faults have the kinds that an error in a cluster spec must not suggest.
 func TestModelKindsMatchTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/faults.md")
+	page, err := os.ReadFile("../docs/reference/faults.md")
 	require.NoError(t, err)
 	_, tables, _ := strings.Cut(string(page), "| operator | effect |")
 	tables, _, _ = strings.Cut(tables, "\n#")
@@ -19,5 +22,6 @@ func TestModelKindsMatchTheManual(t *testing.T) {
 	for _, cell := range regexp.MustCompile("\\| `(\\w+)` \\|").FindAllStringSubmatch(tables, -1) {
 		documented = append(documented, cell[1])
 	}
-	require.ElementsMatch(t, documented, modelKinds)
+	marked := slices.DeleteFunc(nemesis.FaultNames(), func(name string) bool { return !nemesis.IsModelOnly(name) })
+	require.ElementsMatch(t, documented, marked)
 }
