@@ -21,7 +21,7 @@ func (t *trials) pinTriggers() {
 		return
 	}
 	o := t.options
-	o.Watchdog, o.over = t.watchdog, func(r *Run) { p = r.events.Pin(p) }
+	o.Watchdog, o.Finished = t.watchdog, func(r *Run) { p = r.events.Pin(p) }
 	if t.scenario.Run(p, o); p.Check() == nil {
 		t.findFirstFailure([]nemesis.Plan{p})
 	}

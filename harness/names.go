@@ -1,12 +1,24 @@
 package harness
 
 import (
+	"fmt"
 	"maps"
 
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
+
+// NodeName returns the name that a node has in any run of a plan; see [Run.Name].
+func (s *Scenario) NodeName(p nemesis.Plan, id sim.NodeID) string {
+	if name, ok := s.ownNames(p)[id]; ok {
+		return name
+	}
+	if i := int(id) - p.Nodes; i > 0 && i <= p.Clients {
+		return fmt.Sprintf("c%d", i)
+	}
+	return id.String()
+}
 
 // ownNames returns the scenario's Names for a plan, or nil.
 func (s *Scenario) ownNames(p nemesis.Plan) map[sim.NodeID]string {

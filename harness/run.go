@@ -56,13 +56,15 @@ type Options struct {
 	MaxSteps  uint64 // see sim.Config; 0 means the scenario's
 	// Started, if not nil, is told of the world before its first step.
 	Started func(w *sim.World)
+	// Finished, if not nil, is called after the last step, also of a stopped run, while the nodes still have their state. It is not
+	// called if Build panics.
+	Finished func(r *Run)
 	// Watchdog, if not nil, ends the process, or does what it was made for, if the run hangs.
 	Watchdog *Watchdog
 	// Injected, if not nil, is told of each fault that takes effect: see nemesis.Stage.
 	Injected func(nemesis.Event)
 
 	switchLog *preemptplan.Log
-	over      func(r *Run) // if not nil, it is told of the run after its last step
 }
 
 // Result is what came of one run.
@@ -150,8 +152,8 @@ func (s *Scenario) Run(p nemesis.Plan, o Options) Result {
 		own := r.Plan // a branch that is taken during the setup adds to r.Plan
 		r.afterSetup(func() { r.applyFaults(own, o.Injected) })
 		stopped = r.runAndCheck(o.UntilStep)
-		if o.over != nil {
-			o.over(r)
+		if o.Finished != nil {
+			o.Finished(r)
 		}
 	}
 	r.Plan.Faults = p.Faults // without those of a branch
@@ -269,15 +271,7 @@ func (r *Run) SetRole(role string, id sim.NodeID) {
 
 // Name is what traces call a node: c1, c2, … for the plan's clients, and n1, n2, … for all others that are not in
 // Scenario.Names.
-func (r *Run) Name(id sim.NodeID) string {
-	if name, ok := r.Scenario.ownNames(r.Plan)[id]; ok {
-		return name
-	}
-	if i := int(id) - r.Plan.Nodes; i > 0 && i <= r.Plan.Clients {
-		return fmt.Sprintf("c%d", i)
-	}
-	return id.String()
-}
+func (r *Run) Name(id sim.NodeID) string { return r.Scenario.NodeName(r.Plan, id) }
 
 // QuietFrom is the end of the fault phase: everything is healed.
 func (r *Run) QuietFrom() clock.Time { return clock.Time(r.setup.took + r.Plan.Duration) }

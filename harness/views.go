@@ -75,13 +75,13 @@ func FindView(views []View, name string) (*View, error) {
 	}
 }
 
-// WithViews runs a plan and returns its views. It is an error if the scenario has none.
+// WithViews runs a plan and returns its views. It is an error if the scenario has none. It replaces o.Finished.
 func (s *Scenario) WithViews(p nemesis.Plan, o Options) (Result, []View, error) {
 	if s.Views == nil {
 		return Result{}, nil, fmt.Errorf("%s has no views: none of its nodes derives state from a log", s.Name)
 	}
 	var views []View
-	o.over = func(r *Run) { views = s.Views(r) }
+	o.Finished = func(r *Run) { views = s.Views(r) }
 	res := s.Run(p, o)
 	if views == nil {
 		return res, nil, fmt.Errorf("%s: seed %d has no views: %s", s.Name, p.Seed, res.Line())
