@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -55,6 +56,7 @@ error; 3 the failure is not deterministic; 4 cannot tell: evidence is missing, o
 		perturb.DefaultJitter), jitterSpan)
 	match := newOption(c, "match", "REGEXP", "verify the first failure whose text matches, not the recorded one", expression)
 	scenario := newOption(c, "scenario", "NAME", "run the plan on this scenario or cluster spec instead of its own", path)
+	regression := newFlag(c, "regression", "run the plan as go test does: under fewer schedules, and without other seeds")
 	record := newFlag(c, "record", "write this build's identity, failure and rate into the file")
 	save := newOption(c, "save", "FILE", "save a schedule that fails on this build, with its rate, as a plan", path)
 	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
@@ -74,11 +76,15 @@ error; 3 the failure is not deterministic; 4 cannot tell: evidence is missing, o
 			return err
 		}
 		o := verify.Defaults(v.scenario, v.plan.Baseline)
+		if regression.value {
+			o.Regression = true
+			o.Schedules = verify.RegressionSchedules(v.scenario, v.plan.Baseline)
+		}
 		if record.value && v.plan.Baseline.Schedules > 0 {
 			o.Schedules = v.plan.Baseline.Schedules // or else it would grow with each recording
 		}
 		o.Schedules, o.Match, o.Workers = cmp.Or(schedules.value, o.Schedules), match.value, workers.value
-		o.Sweep = !schedules.given || schedules.value >= verify.ProgramSchedules
+		o.Sweep = !o.Regression && (!schedules.given || schedules.value >= verify.ProgramSchedules)
 		if jitter.given {
 			o.Jitter = jitter.value
 		}
@@ -336,6 +342,8 @@ type verifyJSON struct {
 	Clean        bool               `json:"clean"` // at most the comparison of rates keeps it from being fixed
 	Saved        string             `json:"saved,omitempty"`
 	Interrupted  bool               `json:"interrupted"`
+	FailingPlan  json.RawMessage    `json:"failing_plan,omitempty"` // of the example, or else of another failure
+	Weaknesses   []string           `json:"weaknesses,omitempty"`   // of the plan as a regression test
 }
 
 type otherFailureJSON struct {
@@ -352,7 +360,10 @@ func (v *verifier) json() verifyJSON {
 		Scenario: v.scenario.Name, Property: r.Now.Property, Symptom: r.Now.Symptom, Verdict: r.Verdict(), Reason: r.Reason(),
 		Confidence: r.Confidence(), Before: newRateJSON(r.Before), Now: newRateJSON(r.Now), DigestBefore: r.Before.Digest,
 		Digest: r.Now.Digest, OwnFails: r.OwnFails, Others: []otherFailureJSON{}, Saved: v.saved, Interrupted: v.interrupted,
-		Searches: r.Searches, Gaps: r.Gaps, Clean: r.IsClean(),
+		Searches: r.Searches, Gaps: r.Gaps, Clean: r.IsClean(), Weaknesses: r.ListWeaknesses(),
+	}
+	if failed := r.FindUnexpected(); failed != nil {
+		j.FailingPlan, _ = failed.Plan.JSON() // it has run, so it is valid
 	}
 	if r.Example != nil {
 		example := newResultJSON(r.Example)

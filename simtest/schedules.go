@@ -37,28 +37,15 @@ func findFailingSchedule(t *testing.T, s *harness.Scenario, file string, plan ne
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Example != nil && !r.Example.Expected {
-		t.Logf("%s: %s: %s", file, r.Verdict(), r.Reason())
-		return &r.Example.Plan
-	}
-	for _, other := range r.Others {
-		if !other.First.Expected {
-			return &other.First.Plan
+	if failed := r.FindUnexpected(); failed != nil {
+		if failed == r.Example {
+			t.Logf("%s: %s: %s", file, r.Verdict(), r.Reason())
 		}
+		return &failed.Plan
 	}
 	t.Logf("%s: as expected under %d other schedules", file, o.Schedules)
-	if r.Example != nil { // the anomaly of a demonstration
-		return nil
-	}
-	for _, gap := range r.Gaps {
-		warn(t, file, "the plan may guard nothing: "+gap)
-	}
-	switch fragility := verify.DescribeFragility(plan.Baseline, o.Schedules); {
-	case len(r.Gaps) > 0, r.Verdict() == verify.Fixed:
-	case fragility != "":
-		warn(t, file, fragility)
-	default:
-		warn(t, file, "the plan may guard nothing: "+r.Reason())
+	for _, weakness := range r.ListWeaknesses() {
+		warn(t, file, weakness)
 	}
 	return nil
 }

@@ -1,9 +1,11 @@
 package verify
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -24,6 +26,31 @@ func RegressionSchedules(s *harness.Scenario, b nemesis.Baseline) int {
 		return most
 	}
 	return min(max(Needed(b, 0.99), minRegressionSchedules), most)
+}
+
+// FindUnexpected returns a run that fails a regression test, preferably one with the plan's recorded failure, or nil.
+func (r *Report) FindUnexpected() *harness.Result {
+	if r.Example != nil && !r.Example.Expected {
+		return r.Example
+	}
+	for _, other := range r.Others {
+		if !other.First.Expected {
+			return other.First
+		}
+	}
+	return nil
+}
+
+// ListWeaknesses returns the reasons why a regression test that passed might also pass with its bug present.
+func (r *Report) ListWeaknesses() []string {
+	const prefix = "the plan may guard nothing: "
+	switch {
+	case r.Example != nil, r.Verdict() == Fixed: // in a passing test, the example is a demonstration's anomaly
+		return nil
+	case len(r.Gaps) > 0:
+		return collect.Map(r.Gaps, func(gap string) string { return prefix + gap })
+	}
+	return []string{cmp.Or(DescribeFragility(r.Before, r.Now.Schedules), prefix+r.Reason())}
 }
 
 // DescribeFragility says why so many schedules of a plan may all pass, after an edit, although its bug is present. It is empty if they
