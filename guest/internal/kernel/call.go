@@ -13,16 +13,17 @@ import (
 // call is a system call in progress.
 type call struct {
 	*Process
+	memory Memory // the calling thread's
 	number uint64
 	args   [6]uint64
-	thread uint64       // the back end's name for the caller
 	used   *description // the latest file whose uses it has counted; nil once it has blocked
 
 	// While it is blocked:
 	ready    func() bool
-	deadline time.Duration
+	deadline time.Duration // a time of Monotonic, or Never
 	finish   handler
-	held     file // has a reference until finish returns; may be nil
+	onSignal interruption
+	held     file // has a reference until finish returns or the call is cancelled; may be nil
 	timedOut bool // the file's timeout has expired, so the call must not block again
 }
 
@@ -42,28 +43,6 @@ func init() {
 			}
 		}
 	}
-}
-
-// Syscall performs a system call for a thread. The result is a negated errno on failure. If the call blocks, Resume has the result.
-func (p *Process) Syscall(thread, number uint64, args *[6]uint64) (result int64, blocked bool) {
-	p.maybeDie() // see KillAtEvent
-	p.enforceFileLimits()
-	c := p.spare
-	if p.spare = nil; c == nil {
-		c = new(call)
-	}
-	*c = call{Process: p, number: number, args: *args, thread: thread}
-	p.charge(callCost)
-	h := failAsUnknown
-	if number < linux.Calls && dispatch[number] != nil {
-		h = dispatch[number]
-	}
-	if result, blocked = c.runHandler(h); blocked {
-		p.blocked = append(p.blocked, c)
-	} else {
-		p.spare = c
-	}
-	return result, blocked
 }
 
 func failAsUnknown(c *call) (int64, error) { return c.unsupported("", linux.ENOSYS) }
@@ -99,32 +78,34 @@ func (c *call) runHandler(h handler) (result int64, blocked bool) {
 var errBlocked = errors.New("the call is blocked")
 
 // await suspends the calling thread until ready is true, and then lets finish give the result. finish may call await again.
-func (c *call) await(ready func() bool, finish handler) (int64, error) {
-	return c.awaitUntil(Never, ready, finish)
+func (c *call) await(onSignal interruption, ready func() bool, finish handler) (int64, error) {
+	return c.awaitUntil(Never, onSignal, ready, finish)
 }
 
-// awaitUntil is await with a deadline, a time of Elapsed, after which finish is called in any case.
-func (c *call) awaitUntil(deadline time.Duration, ready func() bool, finish handler) (int64, error) {
-	if c.ready, c.deadline, c.finish = ready, deadline, finish; c.canResume() {
+// awaitUntil is await with a deadline, a time of Monotonic, after which finish is called in any case.
+func (c *call) awaitUntil(deadline time.Duration, onSignal interruption, ready func() bool, finish handler) (int64, error) {
+	c.ready = ready
+	c.deadline = deadline
+	c.onSignal = onSignal
+	c.finish = finish
+	if c.canResume() {
 		return finish(c)
 	}
 	return 0, errBlocked
 }
 
-func (c *call) canResume() bool { return c.deadline <= c.Monotonic() || c.ready() }
-
-// Resume finishes the blocked calls that can go on, and reports the result of each.
-func (p *Process) Resume(report func(thread uint64, result int64)) {
-	for i := 0; i < len(p.blocked); i++ {
-		if c := p.blocked[i]; c.canResume() {
-			if result, blocked := c.runHandler(c.finish); !blocked {
-				p.blocked = slices.Delete(p.blocked, i, i+1)
-				report(c.thread, result)
-				i = -1 // it may have released an earlier one
-			}
-		}
+// hold keeps a file open while the call is blocked, and returns the handler to wait with in place of finish.
+func (c *call) hold(f file, finish handler) handler {
+	retain(f)
+	c.held = f
+	return func(c *call) (int64, error) {
+		defer release(f)
+		c.held = nil
+		return finish(c)
 	}
 }
+
+func (c *call) canResume() bool { return c.deadline <= c.Monotonic() || c.ready() }
 
 // unsupported fails a call that Linux would perform, and reports it. variant, such as an option's name, may be empty.
 func (c *call) unsupported(variant string, err linux.Errno) (int64, error) {

@@ -169,7 +169,7 @@ func TestOddArgumentsNeverCrashTheHost(t *testing.T) {
 func callAtRandom(c *caller, r *rand.Rand, focus string, names []string) {
 	defer c.Close()
 	defer func() {
-		if p := recover(); p != nil && c.signals.fatal == 0 { // a file that outgrows its map kills the process
+		if p := recover(); p != nil && c.program.fatal == 0 { // a file that outgrows its map kills the process
 			panic(p)
 		}
 	}()

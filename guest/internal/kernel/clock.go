@@ -11,9 +11,9 @@ import (
 
 // Costs on the slowest machine. They are those of a small server, so that programs meet the timing for which they were written.
 const (
-	callCost     = 2 * time.Microsecond
-	bytesPerNano = 2                // copied to or from the kernel
-	mostLead     = time.Millisecond // of a process's clock over the simulation's
+	CallCost     = 2 * time.Microsecond // of any system call
+	bytesPerNano = 2                    // copied to or from the kernel
+	mostLead     = time.Millisecond     // of a machine's clock over the simulation's
 
 	longestFrozenWork = 100 * time.Millisecond // of CPU time without waiting
 
@@ -34,7 +34,9 @@ func (p *Process) Compute(d time.Duration) { p.charge(d) }
 func (p *Process) charge(d time.Duration) {
 	d = (d*time.Duration(p.speed) + 255) >> 8
 	// Computing does not move a frozen clock, or the process would soon have to wait for the thaw. One that spins does wait.
-	if p.cpu += d; p.ClockFrozen() && p.cpu-p.cpuAtWait < longestFrozenWork {
+	p.cpu += d
+	p.busy += d
+	if p.ClockFrozen() && p.busy < longestFrozenWork {
 		d = min(d, 1)
 	}
 	p.clock = p.Monotonic() + d
@@ -46,7 +48,7 @@ func (p *Process) chargeCopy(bytes int) { p.charge(time.Duration(bytes / bytesPe
 func (p *Process) CPUTime() time.Duration { return p.cpu }
 
 // Monotonic reads the monotonic clock, which counts from the boot.
-func (p *Process) Monotonic() time.Duration { return max(p.clock, p.Elapsed()) }
+func (m *Machine) Monotonic() time.Duration { return max(m.clock, m.Elapsed()) }
 
 // epoch is the wall clock's reading at the world's time 0.
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
@@ -55,7 +57,7 @@ var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
 func unixTime(t clock.Time) int64 { return int64(t) + epoch }
 
 // Realtime reads the wall clock, in nanoseconds since 1970.
-func (p *Process) Realtime() int64 { return unixTime(p.Now()) + int64(p.Monotonic()-p.Elapsed()) }
+func (m *Machine) Realtime() int64 { return unixTime(m.Now()) + int64(m.Monotonic()-m.Elapsed()) }
 
 // CatchUp lets the simulation reach the process's clock, if that is far ahead. The back end calls it after each charge.
 func (p *Process) CatchUp() {
@@ -64,7 +66,7 @@ func (p *Process) CatchUp() {
 	}
 	for p.Elapsed() < p.clock {
 		p.waitForEvent(p.clock)
-		p.files.tick()
+		p.fs.maps.maybeWriteBack()
 		p.maybeDie()
 	}
 }
@@ -73,7 +75,8 @@ func (p *Process) CatchUp() {
 func (p *Process) Wait(until time.Duration, ready func() bool) (idled bool) {
 	began := p.Elapsed()
 	if until > p.Monotonic() {
-		until, p.cpuAtWait = max(until, began+shortestSleep), p.cpu
+		until = max(until, began+shortestSleep)
+		p.busy = 0
 	}
 	for !ready() {
 		if until <= p.Monotonic() {
@@ -84,10 +87,10 @@ func (p *Process) Wait(until time.Duration, ready func() bool) (idled bool) {
 			continue
 		}
 		wake := min(until, p.nextTimerExpiry())
-		for _, c := range p.blocked {
-			wake = min(wake, c.deadline)
+		for _, t := range p.blocked {
+			wake = min(wake, t.Deadline())
 		}
-		p.files.tick()
+		p.fs.maps.maybeWriteBack()
 		p.waitForEvent(wake)
 		p.maybeDie()
 	}
@@ -174,7 +177,7 @@ func (c *call) sleepUntil(deadline time.Duration, err error) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return c.awaitUntil(deadline, func() bool { return false }, returnZero)
+	return c.awaitUntil(deadline, neverRestarted, func() bool { return false }, returnZero)
 }
 
 // deadlineOf returns when the timeout ends to which argument i points: seconds, and a fraction in some unit. Null is no timeout.

@@ -25,7 +25,7 @@ type file interface {
 	fcntl(c *call) (int64, error)
 	ioctl(c *call) (int64, error)
 	// flush is called when any descriptor of the file is closed, and close when the last reference is gone.
-	flush()
+	flush(closer *Process)
 	close()
 
 	state() *description
@@ -49,7 +49,7 @@ func (*description) stat() linux.Stat                            { return linux.
 func (*description) finishWrite(_ *call, n int64) (int64, error) { return n, nil }
 func (*description) fcntl(*call) (int64, error)                  { return 0, linux.EINVAL }
 func (*description) ioctl(*call) (int64, error)                  { return 0, linux.ENOTTY }
-func (*description) flush()                                      {}
+func (*description) flush(*Process)                              {}
 func (*description) close()                                      {}
 
 func (d *description) nonblocking() bool { return d.flags&linux.O_NONBLOCK != 0 }
@@ -142,7 +142,7 @@ func (p *Process) closeDescriptor(number int32) error {
 		return linux.EBADF
 	}
 	p.descriptors[number], p.firstFree = descriptor{}, min(p.firstFree, int(number))
-	f.flush()
+	f.flush(p)
 	release(f)
 	return nil
 }
@@ -227,15 +227,16 @@ func (c *call) mayBlock(f file) bool { return !f.state().nonblocking() && !c.tim
 
 // awaitCondition keeps a file open, and blocks until ready is true or a timeout other than 0 has expired.
 func (c *call) awaitCondition(f file, timeout time.Duration, ready func() bool, retry handler) (int64, error) {
-	retain(f)
-	if c.held, c.ready, c.deadline = f, ready, Never; timeout > 0 {
+	c.ready = ready
+	c.onSignal = finishedEarly
+	c.deadline = Never
+	if timeout > 0 {
 		c.deadline = c.Monotonic() + timeout
 	}
-	c.finish = func(c *call) (int64, error) {
-		defer release(f)
-		c.held, c.timedOut = nil, c.deadline <= c.Monotonic()
+	c.finish = c.hold(f, func(c *call) (int64, error) {
+		c.timedOut = c.deadline <= c.Monotonic()
 		return retry(c)
-	}
+	})
 	return 0, errBlocked
 }
 

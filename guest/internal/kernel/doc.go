@@ -1,7 +1,8 @@
 // Package kernel is the Linux that a program meets on a simulated node: system calls in the x86-64 ABI, answered from the node's
 // disk, network, clocks and seed. It knows nothing of WebAssembly. A back end gives it a [Memory], and passes on each call.
 //
-// A [Machine] lives from a boot to a crash, and runs one [Process] after the other.
+// A [Machine] lives from a boot to a crash, and owns the clock, the files and the network. A [Process] has an address space and
+// descriptors, and a [Thread] at most one call in progress. Only one thread runs at a time, so nothing is locked.
 //
 // # Adding a system call
 //
@@ -17,7 +18,7 @@
 //
 // # Time
 //
-// Computing and system calls are charged to the process's clock, which thereby runs ahead of the simulation's. Once the lead exceeds
+// Computing and system calls are charged to the machine's clock, which thereby runs ahead of the simulation's. Once the lead exceeds
 // a millisecond, the simulation catches up, and the machine receives its packets meanwhile. So a busy program costs one step of the
 // simulation a millisecond, and a mostly idle one none.
 package kernel

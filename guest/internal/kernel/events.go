@@ -11,7 +11,7 @@ const FsyncEvent = "fsync"
 
 // ReportEvent tells Config.Event of something that the process has done.
 func (m *Machine) ReportEvent(kind, subject string) {
-	if m.config.Event == nil || m.process == nil || m.process.signals.fatal != 0 || m.Over() {
+	if m.config.Event == nil || m.main == nil || m.main.program.fatal != 0 || m.Over() {
 		return
 	}
 	m.inEvent = true
@@ -34,7 +34,7 @@ func (m *Machine) reportFileEvent(kind string, n *vfs.Node) {
 func (p *Process) ReportStallPoint(kind, subject string) time.Duration {
 	// Startup is mostly sequential. Stalls with crashes would hit it again and again, and the program would never do its work.
 	const startup = 250 * time.Millisecond
-	if p.stall = 0; p.clock-p.started >= startup {
+	if p.stall = 0; p.clock-p.program.started >= startup {
 		p.ReportEvent(kind, subject)
 	}
 	return p.stall
@@ -48,6 +48,6 @@ func (m *Machine) StallAtEvent(d time.Duration) { m.stall = max(m.stall, d) }
 func (m *Machine) KillAtEvent() {
 	if m.inEvent {
 		m.stopping, m.signalled = true, true
-		m.process.queueSignal(sigKill)
+		m.main.queueSignal(sigKill)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 )
 
-// fileSystem is the file tree of a machine, with the syncs that are under way.
+// fileSystem is the file tree of a machine, with the state of files that all its processes share.
 type fileSystem struct {
 	*vfs.FS
 	machine *Machine
@@ -20,11 +20,16 @@ type fileSystem struct {
 
 	syncs    []*pendingSync
 	lastSync uint64 // the key of the latest sync's timer
+
+	maps       fileMappings
+	fifos      map[*vfs.Node]*fifo // exactly those with an open end
+	watchers   []*inotify          // the open ones, oldest first
+	lastCookie uint32              // pairs the two inotify events of a rename
 }
 
 // newFileSystem mounts the disk, and adds the files that every machine has.
 func newFileSystem(m *Machine) *fileSystem {
-	fs := &fileSystem{machine: m}
+	fs := &fileSystem{machine: m, maps: fileMappings{machine: m}, fifos: map[*vfs.Node]*fifo{}}
 	config := vfs.Config{Now: fs.now, ProvidedAt: epoch - int64(24*time.Hour), CallSite: fs.callSite, LyingSync: m.config.LyingSync}
 	if m.config.POSIX {
 		config.Rules = vfs.POSIX
@@ -43,47 +48,37 @@ func newFileSystem(m *Machine) *fileSystem {
 }
 
 func (fs *fileSystem) now() int64 {
-	if p := fs.machine.process; p != nil {
-		return p.Realtime()
+	if len(fs.machine.processes) > 0 {
+		return fs.machine.Realtime()
 	}
 	return unixTime(fs.machine.Now())
 }
 
 func (fs *fileSystem) callSite() string {
-	if p := fs.machine.process; p != nil && p.exec.CallSite != nil {
+	if p := fs.machine.current; p != nil && p.exec.CallSite != nil {
 		return p.exec.CallSite()
 	}
 	return ""
 }
 
-// processFiles is the state of a process that concerns files.
-type processFiles struct {
-	process    *Process
-	cwd        *vfs.Node
-	umask      uint32
-	executable string
-	maps       addressSpace
-	fifos      map[*vfs.Node]*fifo // that are open
-	locked     []*vfs.Node         // the files on which it has locks, and some on which it had
-	watchers   []*inotify
-	lastCookie uint32 // pairs the two events of a rename
-}
-
-// newProcessFiles takes the working directory from PWD, and provides it if it does not exist.
-func newProcessFiles(p *Process) *processFiles {
-	f := &processFiles{process: p, cwd: p.fs.Root, umask: 0o022, maps: addressSpace{process: p}, executable: "/usr/local/bin/program"}
+// provideProgramFiles takes the working directory from PWD, and provides it and the executable if they do not exist.
+func (p *Process) provideProgramFiles() {
+	p.cwd = p.fs.Root
 	for _, variable := range p.exec.Env {
-		if dir, ok := strings.CutPrefix(variable, "PWD="); ok {
-			if n := p.fs.ensure(dir, directoryMode); n != nil && n.IsDir() {
-				f.cwd = n
-			}
+		dir, ok := strings.CutPrefix(variable, "PWD=")
+		if !ok {
+			continue
+		}
+		n := p.fs.ensure(dir, directoryMode)
+		if n != nil && n.IsDir() {
+			p.cwd = n
 		}
 	}
+	p.executable = "/usr/local/bin/program"
 	if len(p.exec.Args) > 0 {
-		f.executable = path.Join("/usr/local/bin", path.Base(p.exec.Args[0]))
+		p.executable = path.Join("/usr/local/bin", path.Base(p.exec.Args[0]))
 	}
-	p.fs.ensure(f.executable, linux.S_IFREG|0o755)
-	return f
+	p.fs.ensure(p.executable, linux.S_IFREG|0o755)
 }
 
 // ensure returns the file at a path, after providing an empty one if there is none. It is nil if that is impossible.
@@ -94,27 +89,13 @@ func (fs *fileSystem) ensure(name string, mode uint32) *vfs.Node {
 	return fs.Provide(path.Clean("/"+name), mode, "")
 }
 
-// tick is called whenever the process is about to wait.
-func (f *processFiles) tick() { f.maps.maybeWriteBack() }
-
-// close is called at the end of the process, before its descriptors are closed. The page cache keeps what it stored in memory maps.
-func (f *processFiles) close() {
-	if !f.process.Over() {
-		f.maps.writeBackAll()
-	}
-	// The tree outlives the process, and a mapping or a blocked call may keep a file from being closed.
-	for _, n := range f.locked {
-		n.ReleaseAllLocks()
-	}
-}
-
 // createSocketFile creates the file of a Unix socket, and returns its inode number. EEXIST if the name is taken.
-func (f *processFiles) createSocketFile(name string) (uint64, error) {
-	place, err := f.process.fs.Resolve(f.cwd, name, vfs.NoFollow)
+func (p *Process) createSocketFile(name string) (uint64, error) {
+	place, err := p.fs.Resolve(p.cwd, name, vfs.NoFollow)
 	if err != nil {
 		return 0, err
 	}
-	n, err := f.create(place, volume.Attributes{Mode: linux.S_IFSOCK | 0o777&^f.umask})
+	n, err := p.create(place, volume.Attributes{Mode: linux.S_IFSOCK | 0o777&^p.umask})
 	if err != nil {
 		return 0, err
 	}
@@ -122,8 +103,8 @@ func (f *processFiles) createSocketFile(name string) (uint64, error) {
 }
 
 // findSocketFile returns the inode number of the file at a path, following symbolic links.
-func (f *processFiles) findSocketFile(name string) (uint64, error) {
-	n, err := f.process.fs.Lookup(f.cwd, name, vfs.Follow)
+func (p *Process) findSocketFile(name string) (uint64, error) {
+	n, err := p.fs.Lookup(p.cwd, name, vfs.Follow)
 	if err != nil {
 		return 0, err
 	}
@@ -133,11 +114,11 @@ func (f *processFiles) findSocketFile(name string) (uint64, error) {
 // socketFileID is the inode number, made unique over all mounts.
 func socketFileID(n *vfs.Node) uint64 { return n.Number | n.Mount.Device<<50 }
 
-func (f *processFiles) create(place vfs.Place, a volume.Attributes) (*vfs.Node, error) {
+func (p *Process) create(place vfs.Place, a volume.Attributes) (*vfs.Node, error) {
 	n, err := place.Create(a)
 	if err == nil {
-		f.notifyEntry(place, n, linux.IN_CREATE, 0)
-		f.process.reportFileEvent("create", n)
+		p.fs.notifyEntry(place, n, linux.IN_CREATE, 0)
+		p.reportFileEvent("create", n)
 	}
 	return n, err
 }
@@ -155,7 +136,7 @@ func (c *call) readPath(arg pathArgument) (start *vfs.Node, name string, err err
 		return nil, "", err
 	}
 	if arg.dir < 0 || c.int32(arg.dir) == linux.AT_FDCWD || strings.HasPrefix(name, "/") {
-		return c.files.cwd, name, nil
+		return c.cwd, name, nil
 	}
 	start, err = c.descriptorNode(arg.dir)
 	return start, name, err

@@ -134,7 +134,7 @@ func checkAccess(i int) nodeHandler {
 func (c *call) changeAttributes(n *vfs.Node, change func(*volume.Attributes)) (int64, error) {
 	err := n.ChangeAttributes(change)
 	if err == nil {
-		c.files.notify(n, linux.IN_ATTRIB)
+		c.fs.notify(n, linux.IN_ATTRIB)
 	}
 	return 0, err
 }

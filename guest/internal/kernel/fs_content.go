@@ -36,7 +36,7 @@ func (f *openFile) readAt(b []byte, off int64) (int, error) {
 	case f.IsDir():
 		return 0, linux.EISDIR
 	case !f.IsRegular():
-		return f.files.process.readDevice(f.Device, b), nil
+		return f.fs.machine.current.readDevice(f.Device, b), nil
 	case f.Generate != nil:
 		if off == 0 || f.generated == "" {
 			f.generated = f.Generate()
@@ -45,7 +45,7 @@ func (f *openFile) readAt(b []byte, off int64) (int, error) {
 	case off > math.MaxInt64-int64(len(b)), off < f.Size() && f.isMisaligned(b, off):
 		return 0, linux.EINVAL
 	}
-	f.files.maps.writeBack(f.Node, volume.Extent{Off: off, End: off + int64(len(b))})
+	f.fs.maps.writeBack(f.Node, volume.Extent{Off: off, End: off + int64(len(b))})
 	n, err := f.ReadAt(b, off)
 	if f.flags&linux.O_NOATIME == 0 {
 		f.NoteAccess()
@@ -53,7 +53,7 @@ func (f *openFile) readAt(b []byte, off int64) (int, error) {
 	if n == 0 {
 		return 0, err
 	}
-	f.files.notify(f.Node, linux.IN_ACCESS)
+	f.fs.notify(f.Node, linux.IN_ACCESS)
 	return n, nil // the next read meets the error, if there was one
 }
 
@@ -84,9 +84,9 @@ func (f *openFile) writeAt(b []byte, off int64) (int, error) {
 	}
 	n, err := f.WriteAt(b, off, volume.WritePart)
 	if n > 0 {
-		f.files.maps.showWrite(f.Node, b[:n], off)
-		f.files.notify(f.Node, linux.IN_MODIFY)
-		f.files.process.enforceFileLimits() // this may be its last call, or one that copies gigabytes
+		f.fs.maps.showWrite(f.Node, b[:n], off)
+		f.fs.notify(f.Node, linux.IN_MODIFY)
+		f.fs.machine.current.enforceFileLimits() // this may be its last call, or one that copies gigabytes
 	}
 	return n, err
 }
@@ -231,7 +231,7 @@ func (f *openFile) seekExtent(off int64, data bool) (int64, error) {
 	if off < 0 || off >= f.Size() {
 		return 0, linux.ENXIO
 	}
-	f.files.maps.writeBack(f.Node, vfs.WholeFile)
+	f.fs.maps.writeBack(f.Node, vfs.WholeFile)
 	for _, e := range f.Extents().From(roundDown(off)) {
 		switch start := max(roundDown(e.Off), off); {
 		case data && start < f.Size():
@@ -257,7 +257,7 @@ func truncatePath(c *call, n *vfs.Node) (int64, error) {
 	case c.int64(1) < 0 || !n.IsRegular():
 		return 0, linux.EINVAL
 	}
-	return 0, c.files.truncate(n, c.int64(1))
+	return 0, c.fs.truncate(n, c.int64(1))
 }
 
 func truncateDescriptor(c *call) (int64, error) {
@@ -271,17 +271,17 @@ func truncateDescriptor(c *call) (int64, error) {
 	case c.int64(1) < 0 || !f.IsRegular() || !f.mayWrite():
 		return 0, linux.EINVAL
 	}
-	return 0, c.files.truncate(f.Node, c.int64(1))
+	return 0, c.fs.truncate(f.Node, c.int64(1))
 }
 
-func (f *processFiles) truncate(n *vfs.Node, size int64) error {
+func (fs *fileSystem) truncate(n *vfs.Node, size int64) error {
 	old := n.Size()
-	f.maps.writeBack(n, vfs.WholeFile) // a crash may keep these pages and lose the cut
+	fs.maps.writeBack(n, vfs.WholeFile) // a crash may keep these pages and lose the cut
 	if err := n.Truncate(size); err != nil {
 		return err
 	}
-	f.maps.showZeros(n, volume.Extent{Off: size, End: old})
-	f.notify(n, linux.IN_MODIFY)
+	fs.maps.showZeros(n, volume.Extent{Off: size, End: old})
+	fs.notify(n, linux.IN_MODIFY)
 	return nil
 }
 
@@ -309,7 +309,7 @@ func allocateSpace(c *call) (int64, error) {
 		if err := f.Deallocate(e); err != nil {
 			return 0, err
 		}
-		c.files.maps.showZeros(f.Node, volume.Extent{Off: e.Off, End: min(e.End, f.Size())})
+		c.fs.maps.showZeros(f.Node, volume.Extent{Off: e.Off, End: min(e.End, f.Size())})
 	}
 	if mode&punch == 0 {
 		if err := f.Allocate(e); err != nil {
@@ -317,9 +317,9 @@ func allocateSpace(c *call) (int64, error) {
 		}
 	}
 	if mode&keepSize == 0 && e.End > f.Size() {
-		return 0, c.files.truncate(f.Node, e.End)
+		return 0, c.fs.truncate(f.Node, e.End)
 	}
-	c.files.notify(f.Node, linux.IN_MODIFY)
+	c.fs.notify(f.Node, linux.IN_MODIFY)
 	return 0, nil
 }
 

@@ -53,7 +53,7 @@ func (c cursor) copyTo(write func([]byte) (int, error), count uint64) (total int
 		read, readErr := c.file.readAt(buffer[:min(left-total, bufferSize)], c.offset())
 		written, writeErr := write(buffer[:read])
 		c.advance(written)
-		c.file.files.process.chargeCopy(written)
+		c.file.fs.machine.current.chargeCopy(written)
 		if total += int64(written); written < bufferSize {
 			err = cmp.Or(readErr, writeErr)
 			break

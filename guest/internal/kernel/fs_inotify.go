@@ -19,7 +19,7 @@ var inotifyCalls = handlers{
 // inotify is a queue of events about files.
 type inotify struct {
 	description
-	files     *processFiles
+	fs        *fileSystem
 	watches   []inotifyWatch
 	lastWatch int32
 	events    [][]byte // each a struct inotify_event
@@ -37,8 +37,8 @@ func (c *call) createInotify(flags uint32) (int64, error) {
 	if flags&^(linux.O_CLOEXEC|linux.O_NONBLOCK) != 0 {
 		return 0, linux.EINVAL
 	}
-	in := &inotify{description: description{flags: flags & linux.O_NONBLOCK}, files: c.files}
-	c.files.watchers = append(c.files.watchers, in)
+	in := &inotify{description: description{flags: flags & linux.O_NONBLOCK}, fs: c.fs}
+	c.fs.watchers = append(c.fs.watchers, in)
 	return c.install(in, flags&linux.O_CLOEXEC != 0)
 }
 
@@ -158,12 +158,12 @@ func (in *inotify) ioctl(c *call) (int64, error) {
 }
 
 func (in *inotify) close() {
-	in.files.watchers = slices.DeleteFunc(in.files.watchers, func(other *inotify) bool { return other == in })
+	in.fs.watchers = slices.DeleteFunc(in.fs.watchers, func(other *inotify) bool { return other == in })
 }
 
 // publish queues an event for the watches of a file.
-func (f *processFiles) publish(watched *vfs.Node, e inotifyEvent) {
-	for _, in := range f.watchers {
+func (fs *fileSystem) publish(watched *vfs.Node, e inotifyEvent) {
+	for _, in := range fs.watchers {
 		i := in.findWatch(watched)
 		if i < 0 {
 			continue
@@ -187,38 +187,38 @@ func withType(mask uint32, n *vfs.Node) uint32 {
 }
 
 // notify reports an event to the watches of a file and of its directory.
-func (f *processFiles) notify(n *vfs.Node, mask uint32) {
-	if len(f.watchers) > 0 {
-		f.publish(n.Parent(), inotifyEvent{mask: withType(mask, n), name: n.Name(), unlinked: n.IsRemoved()})
-		f.notifySelf(n, withType(mask, n))
+func (fs *fileSystem) notify(n *vfs.Node, mask uint32) {
+	if len(fs.watchers) > 0 {
+		fs.publish(n.Parent(), inotifyEvent{mask: withType(mask, n), name: n.Name(), unlinked: n.IsRemoved()})
+		fs.notifySelf(n, withType(mask, n))
 	}
 }
 
-func (f *processFiles) notifySelf(n *vfs.Node, mask uint32) { f.publish(n, inotifyEvent{mask: mask}) }
+func (fs *fileSystem) notifySelf(n *vfs.Node, mask uint32) { fs.publish(n, inotifyEvent{mask: mask}) }
 
 // notifyEntry reports to the watches of a directory that n has come to a place in it, or has left it.
-func (f *processFiles) notifyEntry(place vfs.Place, n *vfs.Node, mask, cookie uint32) {
-	f.publish(place.Dir, inotifyEvent{mask: withType(mask, n), cookie: cookie, name: place.Name})
+func (fs *fileSystem) notifyEntry(place vfs.Place, n *vfs.Node, mask, cookie uint32) {
+	fs.publish(place.Dir, inotifyEvent{mask: withType(mask, n), cookie: cookie, name: place.Name})
 }
 
-func (f *processFiles) notifyMove(from, to vfs.Place) {
-	f.lastCookie++
-	f.notifyEntry(from, from.Node, linux.IN_MOVED_FROM, f.lastCookie)
-	f.notifyEntry(to, from.Node, linux.IN_MOVED_TO, f.lastCookie)
-	f.notifySelf(from.Node, linux.IN_MOVE_SELF)
+func (fs *fileSystem) notifyMove(from, to vfs.Place) {
+	fs.lastCookie++
+	fs.notifyEntry(from, from.Node, linux.IN_MOVED_FROM, fs.lastCookie)
+	fs.notifyEntry(to, from.Node, linux.IN_MOVED_TO, fs.lastCookie)
+	fs.notifySelf(from.Node, linux.IN_MOVE_SELF)
 }
 
 // notifyUnlinked reports that a file has lost a name.
-func (f *processFiles) notifyUnlinked(n *vfs.Node) {
+func (fs *fileSystem) notifyUnlinked(n *vfs.Node) {
 	if !n.IsDir() {
-		f.notifySelf(n, linux.IN_ATTRIB)
+		fs.notifySelf(n, linux.IN_ATTRIB)
 	}
-	f.notifyIfDeleted(n)
+	fs.notifyIfDeleted(n)
 }
 
 // notifyIfDeleted reports the end of a file that has no name and is not open.
-func (f *processFiles) notifyIfDeleted(n *vfs.Node) {
-	if len(f.watchers) > 0 && n.IsRemoved() && f.process.findOpenFile(func(open *openFile) bool { return open.Node == n }) == nil {
-		f.notifySelf(n, linux.IN_DELETE_SELF)
+func (fs *fileSystem) notifyIfDeleted(n *vfs.Node) {
+	if len(fs.watchers) > 0 && n.IsRemoved() && fs.machine.findOpenFile(func(open *openFile) bool { return open.Node == n }) == nil {
+		fs.notifySelf(n, linux.IN_DELETE_SELF)
 	}
 }

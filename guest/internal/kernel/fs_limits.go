@@ -39,12 +39,12 @@ func (p *Process) enforceFileLimits() {
 func exceeds(bytes, limit int64) bool { return limit > 0 && bytes > limit }
 
 func (p *Process) listOpenNodes() (open []*vfs.Node) {
-	for _, d := range p.descriptors {
-		if f, ok := d.file.(*openFile); ok {
+	for f := range p.allDescriptors {
+		if f, ok := f.(*openFile); ok {
 			open = append(open, f.Node)
 		}
 	}
-	for _, m := range p.files.maps.mappings {
+	for _, m := range p.fs.maps.mappings {
 		open = append(open, m.file.Node)
 	}
 	return open

@@ -2,7 +2,6 @@ package kernel
 
 import (
 	"math"
-	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
@@ -31,31 +30,26 @@ func lockFile(c *call) (int64, error) {
 
 func (c *call) takeLock(f *openFile, lock vfs.Lock, waits bool) (int64, error) {
 	switch {
-	case c.files.setLock(f.Node, lock):
+	case f.SetLock(lock):
 		return 0, nil
 	case !waits:
 		return 0, linux.EAGAIN
 	}
-	retain(f)
 	isFree := func() bool {
 		_, conflicts := f.FindConflict(lock)
 		return !conflicts
 	}
-	return c.await(isFree, func(c *call) (int64, error) {
-		c.files.setLock(f.Node, lock)
-		release(f)
+	return c.await(restartable, isFree, c.hold(f, func(c *call) (int64, error) {
+		// A record lock ends when its process closes the file. If that has happened meanwhile, nothing would release it.
+		if lock.Owner == nil && c.lookUp(c.int32(0)) != file(f) {
+			return 0, linux.EBADF
+		}
+		f.SetLock(lock)
 		return 0, nil
-	})
+	}))
 }
 
-func (f *processFiles) setLock(n *vfs.Node, lock vfs.Lock) bool {
-	if !n.HasLocks() {
-		f.locked = append(slices.DeleteFunc(f.locked, func(n *vfs.Node) bool { return !n.HasLocks() }), n)
-	}
-	return n.SetLock(lock)
-}
-
-// fcntl handles record locks. Those of POSIX belong to the process, so they conflict only with those of open file descriptions.
+// fcntl handles record locks. Those of POSIX belong to the process, and the others to the open file description.
 func (f *openFile) fcntl(c *call) (int64, error) {
 	var owner *vfs.Handle
 	command := c.int32(1)
@@ -69,6 +63,9 @@ func (f *openFile) fcntl(c *call) (int64, error) {
 	}
 	request := linux.DecodeFlock(c.bytes(2, linux.FlockSize))
 	lock, err := f.decodeLock(request, owner)
+	if owner == nil {
+		lock.PID = c.pid
+	}
 	switch {
 	case err != nil:
 		return 0, err
@@ -114,7 +111,7 @@ func (c *call) reportConflict(f *openFile, lock vfs.Lock, answer linux.Flock) er
 			answer.Length = held.End - held.Off
 		}
 		if held.Owner == nil {
-			answer.PID = int32(c.pid)
+			answer.PID = int32(held.PID)
 		}
 	}
 	answer.Encode(c.bytes(2, linux.FlockSize))

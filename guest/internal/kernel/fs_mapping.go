@@ -10,6 +10,13 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 )
 
+// fileMappings keeps the memory maps of all processes coherent with the files that they show.
+type fileMappings struct {
+	machine   *Machine
+	mappings  []*mapping    // each holds a reference to its file; write-backs follow this order
+	wroteBack time.Duration // the time of Elapsed of the latest periodic write-back
+}
+
 // mapping is memory of a process that shows a file.
 //
 // There are no page faults, so the memory is a copy. A write to the file is copied to it at once. A store to it is found by comparison:
@@ -17,7 +24,8 @@ import (
 // Whole pages are then written to the file, as Linux does, and the bytes that changed are copied to its other mappings.
 type mapping struct {
 	file    *openFile
-	address int64
+	owner   *Process
+	address int64  // in the owner's address space
 	offset  int64  // in the file
 	memory  []byte // whole pages
 	// claimed is the length that the program asked for, if that is more than the process has room for. The rest lies beyond the end of
@@ -112,7 +120,7 @@ func clearTouched(memory []byte) {
 }
 
 // writeBack passes the stores to a range of a file on to it.
-func (s *addressSpace) writeBack(n *vfs.Node, e volume.Extent) {
+func (s *fileMappings) writeBack(n *vfs.Node, e volume.Extent) {
 	for _, m := range s.mappings {
 		if m.file.Node == n {
 			s.writeBackMapping(m, e)
@@ -120,7 +128,7 @@ func (s *addressSpace) writeBack(n *vfs.Node, e volume.Extent) {
 	}
 }
 
-func (s *addressSpace) writeBackAll() {
+func (s *fileMappings) writeBackAll() {
 	for _, m := range s.mappings {
 		s.writeBackMapping(m, vfs.WholeFile)
 	}
@@ -128,11 +136,11 @@ func (s *addressSpace) writeBackAll() {
 
 // maybeWriteBack writes back all mappings once in writeBackPeriod. A small file with several is written back each time, since another
 // goroutine may be waiting to see a store through a second mapping.
-func (s *addressSpace) maybeWriteBack() {
+func (s *fileMappings) maybeWriteBack() {
 	const small = 64 * linux.PageSize
-	due := len(s.mappings) > 0 && s.process.Elapsed() >= s.wroteBack+writeBackPeriod
+	due := len(s.mappings) > 0 && s.machine.Elapsed() >= s.wroteBack+writeBackPeriod
 	if due {
-		s.wroteBack = s.process.Elapsed()
+		s.wroteBack = s.machine.Elapsed()
 	}
 	for _, m := range s.mappings {
 		isAlias := func(other *mapping) bool { return other != m && other.file.Node == m.file.Node }
@@ -144,7 +152,7 @@ func (s *addressSpace) maybeWriteBack() {
 
 // writeBackMapping writes the dirty pages in a range of the file. A full disk takes them too: Linux would have killed the program at
 // the store, and never reports a lack of space later, so a program need not expect that.
-func (s *addressSpace) writeBackMapping(m *mapping, e volume.Extent) {
+func (s *fileMappings) writeBackMapping(m *mapping, e volume.Extent) {
 	if m.clean == nil {
 		return
 	}
@@ -170,8 +178,10 @@ func (s *addressSpace) writeBackMapping(m *mapping, e volume.Extent) {
 }
 
 // DirtyPages returns copies of the pages of the disk that a write-back would write now.
-func (p *Process) DirtyPages() (pages []volume.Page) {
-	for _, m := range p.files.maps.mappings {
+func (m *Machine) DirtyPages() []volume.Page { return m.fs.maps.copyDirtyPages() }
+
+func (s *fileMappings) copyDirtyPages() (pages []volume.Page) {
+	for _, m := range s.mappings {
 		if m.clean == nil || m.file.Mount.Kind != vfs.Disk {
 			continue
 		}
@@ -200,13 +210,13 @@ func (m *mapping) showStores(now, was []byte, off int64) {
 }
 
 // showWrite copies a write to a file into its mappings.
-func (s *addressSpace) showWrite(n *vfs.Node, data []byte, off int64) {
+func (s *fileMappings) showWrite(n *vfs.Node, data []byte, off int64) {
 	for _, m := range s.mappings {
 		if m.file.Node != n {
 			continue
 		}
 		s.checkRoom(m)
-		s.process.maybeDie()
+		s.machine.current.maybeDie()
 		if from, to := m.overlap(volume.Extent{Off: off, End: off + int64(len(data))}); from < to && m.followsFile() {
 			copy(m.memory[from:to], data[m.offset+from-off:])
 			m.noteClean(m.memory[from:to], from)
@@ -215,11 +225,11 @@ func (s *addressSpace) showWrite(n *vfs.Node, data []byte, off int64) {
 }
 
 // showZeros clears a range of a file, which may be empty, in its mappings.
-func (s *addressSpace) showZeros(n *vfs.Node, e volume.Extent) {
+func (s *fileMappings) showZeros(n *vfs.Node, e volume.Extent) {
 	for _, m := range s.mappings {
 		if m.file.Node == n {
 			s.checkRoom(m)
-			s.process.maybeDie()
+			s.machine.current.maybeDie()
 			from, to := m.overlap(e)
 			clearTouched(m.memory[from:to])
 			m.noteClean(m.memory[from:to], from)
@@ -228,10 +238,10 @@ func (s *addressSpace) showZeros(n *vfs.Node, e volume.Extent) {
 }
 
 // checkRoom sends the process SIGKILL, as one that is out of memory, if a file has outgrown the part of its mapping that exists.
-func (s *addressSpace) checkRoom(m *mapping) {
+func (s *fileMappings) checkRoom(m *mapping) {
 	if m.claimed > 0 && m.needed() > int64(len(m.memory)) {
 		s.reportShortMapping()
-		s.process.queueSignal(sigKill)
+		m.owner.queueSignal(sigKill)
 	}
 }
 
@@ -247,14 +257,14 @@ func (m *mapping) needed() int64 {
 	return max(end-m.offset, 0)
 }
 
-func (s *addressSpace) reportShortMapping() {
-	if report := s.process.config.Unsupported; report != nil {
+func (s *fileMappings) reportShortMapping() {
+	if report := s.machine.config.Unsupported; report != nil {
 		report("mmap(file larger than memory)")
 	}
 }
 
 // noteSyncResult takes the outcome of a sync of a file, or of all if n is nil.
-func (s *addressSpace) noteSyncResult(n *vfs.Node, err error) {
+func (s *fileMappings) noteSyncResult(n *vfs.Node, err error) {
 	for _, m := range s.mappings {
 		if err == nil || n == nil || m.file.Node == n {
 			m.failed = err != nil
@@ -264,7 +274,7 @@ func (s *addressSpace) noteSyncResult(n *vfs.Node, err error) {
 	s.reloadFailed()
 }
 
-func (s *addressSpace) writeBackFailed() {
+func (s *fileMappings) writeBackFailed() {
 	for _, m := range s.mappings {
 		if m.failed {
 			s.writeBackMapping(m, vfs.WholeFile)
@@ -272,7 +282,7 @@ func (s *addressSpace) writeBackFailed() {
 	}
 }
 
-func (s *addressSpace) reloadFailed() {
+func (s *fileMappings) reloadFailed() {
 	for _, m := range s.mappings {
 		if m.failed && m.followsFile() {
 			clearTouched(m.memory)

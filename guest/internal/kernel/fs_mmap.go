@@ -3,7 +3,6 @@ package kernel
 import (
 	"math"
 	"slices"
-	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
@@ -27,12 +26,11 @@ var mapCalls = handlers{
 
 // addressSpace is the memory that a process has for mmap. All ranges are whole pages.
 type addressSpace struct {
+	*fileMappings   // the machine's; those that the process owns lie in used
 	process         *Process
 	free            volume.Extents // all zeros
 	used            volume.Extents
-	mappings        []*mapping     // the parts of used that show files
 	sharedAnonymous volume.Extents // the parts of used that MADV_DONTNEED keeps, though they show no file
-	wroteBack       time.Duration
 }
 
 func (s *addressSpace) bytes(r volume.Extent) []byte {
@@ -78,7 +76,9 @@ func (s *addressSpace) take(r volume.Extent) { s.free, s.used = s.free.Remove(r)
 
 // splitAt makes sure that no mapping of a file has pages on both sides of an address.
 func (s *addressSpace) splitAt(address int64) {
-	i := slices.IndexFunc(s.mappings, func(m *mapping) bool { return m.address < address && address < m.addresses().End })
+	i := slices.IndexFunc(s.mappings, func(m *mapping) bool {
+		return m.owner == s.process && m.address < address && address < m.addresses().End
+	})
 	if i < 0 {
 		return
 	}
@@ -95,7 +95,7 @@ func (s *addressSpace) splitAt(address int64) {
 // overlapping returns the mappings of files that have pages in r.
 func (s *addressSpace) overlapping(r volume.Extent) (list []*mapping) {
 	for _, m := range s.mappings {
-		if m.address < r.End && r.Off < m.addresses().End {
+		if m.owner == s.process && m.address < r.End && r.Off < m.addresses().End {
 			list = append(list, m)
 		}
 	}
@@ -124,6 +124,17 @@ func (s *addressSpace) unmap(r volume.Extent) {
 	}
 }
 
+// close ends the mappings of a process that has exited. The page cache keeps its stores, unless the machine has crashed.
+func (s *addressSpace) close() {
+	for _, m := range s.overlapping(volume.Extent{End: math.MaxInt64}) {
+		if !s.machine.Over() {
+			s.writeBackMapping(m, vfs.WholeFile)
+		}
+		release(m.file)
+	}
+	s.mappings = slices.DeleteFunc(s.mappings, func(m *mapping) bool { return m.owner == s.process })
+}
+
 func intersect(set volume.Extents, r volume.Extent) (parts volume.Extents) {
 	for _, e := range set.From(r.Off) {
 		if e.Off >= r.End {
@@ -143,8 +154,8 @@ func (c *call) pages() (volume.Extent, error) {
 		return volume.Extent{}, linux.EINVAL
 	}
 	r := volume.Extent{Off: c.int64(0), End: c.int64(0) + roundUp(c.int64(1))}
-	for _, m := range c.files.maps.mappings {
-		if end := m.addresses().End; m.claimed > 0 && m.address <= r.Off && r.Off < end {
+	for _, m := range c.space.mappings {
+		if end := m.addresses().End; m.owner == c.Process && m.claimed > 0 && m.address <= r.Off && r.Off < end {
 			r.End = min(r.End, end)
 		}
 	}
@@ -155,14 +166,14 @@ func (c *call) pages() (volume.Extent, error) {
 func (c *call) mappedPages() (volume.Extent, error) {
 	r, err := c.pages()
 	_, exists := c.memory.Bytes(uint64(r.Off), uint64(r.End-r.Off))
-	if err == nil && (!exists || c.files.maps.free.Count(r) > 0) {
+	if err == nil && (!exists || c.space.free.Count(r) > 0) {
 		return r, linux.ENOMEM
 	}
 	return r, err
 }
 
 func mapMemory(c *call) (int64, error) {
-	s, flags := &c.files.maps, c.int32(3)
+	s, flags := &c.space, c.int32(3)
 	m := &mapping{offset: c.int64(5), shared: flags&linux.MAP_SHARED != 0, writable: c.int32(2)&linux.PROT_WRITE != 0}
 	if m.offset%linux.PageSize != 0 {
 		return 0, linux.EINVAL
@@ -262,6 +273,7 @@ func (s *addressSpace) findPart(length, size, mostSpare int64) (volume.Extent, b
 // mapAt maps m, which has no file if it is anonymous, to a free range.
 func (s *addressSpace) mapAt(m *mapping, r volume.Extent) (int64, error) {
 	if m.file != nil {
+		m.owner = s.process
 		m.address, m.memory = r.Off, s.bytes(r)
 		s.writeBack(m.file.Node, volume.Extent{Off: m.offset, End: m.offset + r.End - r.Off})
 		if err := m.load(); err != nil {
@@ -284,12 +296,12 @@ func unmapMemory(c *call) (int64, error) {
 	if err != nil || c.args[1] == 0 {
 		return 0, linux.EINVAL
 	}
-	c.files.maps.unmap(r)
+	c.space.unmap(r)
 	return 0, nil
 }
 
 func remapMemory(c *call) (int64, error) {
-	s := &c.files.maps
+	s := &c.space
 	old, err := c.pages()
 	switch {
 	case c.int32(3)&^linux.MREMAP_MAYMOVE != 0:
@@ -350,8 +362,8 @@ func syncMemory(c *call) (int64, error) {
 		return 0, err
 	}
 	var handles []*vfs.Handle
-	for _, m := range c.files.maps.overlapping(r) {
-		c.files.maps.writeBackMapping(m, volume.Extent{Off: m.offset + r.Off - m.address, End: m.offset + r.End - m.address})
+	for _, m := range c.space.overlapping(r) {
+		c.space.writeBackMapping(m, volume.Extent{Off: m.offset + r.Off - m.address, End: m.offset + r.End - m.address})
 		if flags&linux.MS_SYNC != 0 && m.shared && !slices.Contains(handles, &m.file.Handle) {
 			handles = append(handles, &m.file.Handle)
 		}
@@ -368,7 +380,7 @@ func protectMemory(c *call) (int64, error) {
 	if err != nil || c.int32(2)&linux.PROT_WRITE == 0 {
 		return 0, err
 	}
-	for _, m := range c.files.maps.isolate(r) {
+	for _, m := range c.space.isolate(r) {
 		if m.shared && !m.file.mayWrite() {
 			return 0, linux.EACCES
 		}
@@ -381,7 +393,7 @@ func protectMemory(c *call) (int64, error) {
 }
 
 func adviseOnMemory(c *call) (int64, error) {
-	s, advice := &c.files.maps, c.int32(2)
+	s, advice := &c.space, c.int32(2)
 	if advice < 0 || advice > linux.MADV_COLLAPSE {
 		return 0, linux.EINVAL
 	}

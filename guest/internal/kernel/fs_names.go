@@ -37,17 +37,17 @@ var nameCalls = handlers{
 func (c *call) createAt(arg pathArgument, a volume.Attributes) error {
 	place, err := c.resolve(arg)
 	if err == nil {
-		_, err = c.files.create(place, a)
+		_, err = c.create(place, a)
 	}
 	return err
 }
 
 func (c *call) makeDirectory(arg pathArgument) error {
-	return c.createAt(arg, volume.Attributes{Mode: linux.S_IFDIR | uint32(c.args[arg.path+1])&(linux.S_ISVTX|0o777)&^c.files.umask})
+	return c.createAt(arg, volume.Attributes{Mode: linux.S_IFDIR | uint32(c.args[arg.path+1])&(linux.S_ISVTX|0o777)&^c.umask})
 }
 
 func (c *call) makeNode(arg pathArgument) error {
-	a := volume.Attributes{Mode: uint32(uint16(c.args[arg.path+1])) &^ c.files.umask}
+	a := volume.Attributes{Mode: uint32(uint16(c.args[arg.path+1])) &^ c.umask}
 	switch a.Mode & linux.S_IFMT {
 	case 0:
 		a.Mode |= linux.S_IFREG
@@ -95,15 +95,15 @@ func (c *call) link(from, to pathArgument, flags int32) error {
 	if err := place.Link(n); err != nil {
 		return err
 	}
-	c.files.notifySelf(n, linux.IN_ATTRIB)
-	c.files.notifyEntry(place, n, linux.IN_CREATE, 0)
+	c.fs.notifySelf(n, linux.IN_ATTRIB)
+	c.fs.notifyEntry(place, n, linux.IN_CREATE, 0)
 	return nil
 }
 
-// findOpenFile returns the first open file that matches, or nil.
-func (p *Process) findOpenFile(matches func(*openFile) bool) *openFile {
-	for _, d := range p.descriptors {
-		if f, ok := d.file.(*openFile); ok && matches(f) {
+// findOpenFile returns the first open file of any process that matches, or nil.
+func (m *Machine) findOpenFile(matches func(*openFile) bool) *openFile {
+	for f := range m.allDescriptors {
+		if f, ok := f.(*openFile); ok && matches(f) {
 			return f
 		}
 	}
@@ -123,8 +123,8 @@ func (c *call) remove(arg pathArgument, flags int32) error {
 		err = place.Unlink()
 	}
 	if err == nil {
-		c.files.notifyUnlinked(place.Node)
-		c.files.notifyEntry(place, place.Node, linux.IN_DELETE, 0)
+		c.fs.notifyUnlinked(place.Node)
+		c.fs.notifyEntry(place, place.Node, linux.IN_DELETE, 0)
 	}
 	return err
 }
@@ -142,11 +142,11 @@ func (c *call) rename(source, target pathArgument, flags int32) error {
 	if err := vfs.Rename(from, to, modes[flags]); err != nil || from.Node == to.Node {
 		return err
 	}
-	c.files.notifyMove(from, to)
+	c.fs.notifyMove(from, to)
 	if flags == linux.RENAME_EXCHANGE {
-		c.files.notifyMove(to, from)
+		c.fs.notifyMove(to, from)
 	} else if to.Node != nil {
-		c.files.notifyUnlinked(to.Node)
+		c.fs.notifyUnlinked(to.Node)
 	}
 	c.reportFileEvent("rename", from.Node)
 	return nil
@@ -196,7 +196,7 @@ func readDirectory(c *call) (int64, error) {
 		used, f.position = used+size, e.Place
 	}
 	f.NoteAccess()
-	c.files.notify(f.Node, linux.IN_ACCESS)
+	c.fs.notify(f.Node, linux.IN_ACCESS)
 	c.chargeCopy(used)
 	return int64(used), nil
 }
@@ -218,9 +218,9 @@ func encodeDirent(b []byte, e vfs.Listed) int {
 }
 
 func getWorkingDirectory(c *call) (int64, error) {
-	path := "/" + c.files.cwd.Path() + "\x00"
+	path := "/" + c.cwd.Path() + "\x00"
 	switch {
-	case c.files.cwd.IsRemoved():
+	case c.cwd.IsRemoved():
 		return 0, linux.ENOENT
 	case len(path) > mostPathBytes:
 		return 0, linux.ENAMETOOLONG
@@ -234,7 +234,7 @@ func changeDirectory(c *call, n *vfs.Node) (int64, error) {
 	if !n.IsDir() {
 		return 0, linux.ENOTDIR
 	}
-	c.files.cwd = n
+	c.cwd = n
 	return 0, nil
 }
 
@@ -247,7 +247,7 @@ func changeDirectoryToDescriptor(c *call) (int64, error) {
 }
 
 func setUmask(c *call) (int64, error) {
-	old := c.files.umask
-	c.files.umask = uint32(c.args[0]) & 0o777
+	old := c.umask
+	c.umask = uint32(c.args[0]) & 0o777
 	return int64(old), nil
 }

@@ -20,7 +20,7 @@ var openCalls = handlers{
 type openFile struct {
 	description
 	vfs.Handle
-	files    *processFiles
+	fs       *fileSystem
 	position int64
 
 	linkable  bool         // it was made by O_TMPFILE, and may get a name
@@ -46,7 +46,7 @@ func (c *call) open(arg pathArgument, flags, mode uint32) (int64, error) {
 	if !c.hasFreeDescriptor() {
 		return 0, linux.EMFILE
 	}
-	n, created, err := c.findOrCreate(start, name, flags, linux.S_IFREG|mode&0o7777&^c.files.umask)
+	n, created, err := c.findOrCreate(start, name, flags, linux.S_IFREG|mode&0o7777&^c.umask)
 	switch {
 	case err != nil:
 		return 0, err
@@ -83,7 +83,7 @@ func (c *call) findOrCreate(start *vfs.Node, name string, flags, mode uint32) (n
 	case place.Slash:
 		return nil, false, linux.EISDIR
 	case place.Node == nil:
-		n, err = c.files.create(place, volume.Attributes{Mode: mode})
+		n, err = c.create(place, volume.Attributes{Mode: mode})
 		return n, true, err
 	case flags&linux.O_EXCL != 0:
 		return nil, false, linux.EEXIST
@@ -97,7 +97,7 @@ func (c *call) openNode(n *vfs.Node, flags uint32) (int64, error) {
 	const onlyForOpening = linux.O_CREAT | linux.O_EXCL | linux.O_NOCTTY | linux.O_TRUNC | linux.O_CLOEXEC
 	status, closeOnExec := flags&^onlyForOpening, flags&linux.O_CLOEXEC != 0
 	if flags&linux.O_PATH != 0 {
-		return c.install(c.files.newOpenFile(n, status), closeOnExec)
+		return c.install(c.fs.newOpenFile(n, status), closeOnExec)
 	}
 	status |= linux.O_LARGEFILE
 	changes := flags&(linux.O_ACCMODE|linux.O_TRUNC) != 0
@@ -115,19 +115,19 @@ func (c *call) openNode(n *vfs.Node, flags uint32) (int64, error) {
 	case n.Mount.Kind == vfs.Virtual && changes:
 		return 0, linux.EROFS // as in a container
 	}
-	f := c.files.newOpenFile(n, status)
+	f := c.fs.newOpenFile(n, status)
 	f.linkable = flags&linux.O_TMPFILE == linux.O_TMPFILE && flags&linux.O_EXCL == 0
-	c.files.notify(n, linux.IN_OPEN)
+	c.fs.notify(n, linux.IN_OPEN)
 	if flags&linux.O_TRUNC != 0 && n.IsRegular() {
-		if err := c.files.truncate(n, 0); err != nil {
+		if err := c.fs.truncate(n, 0); err != nil {
 			return 0, err
 		}
 	}
 	return c.install(f, closeOnExec)
 }
 
-func (f *processFiles) newOpenFile(n *vfs.Node, flags uint32) *openFile {
-	return &openFile{description: description{flags: flags}, Handle: n.Open(), files: f}
+func (fs *fileSystem) newOpenFile(n *vfs.Node, flags uint32) *openFile {
+	return &openFile{description: description{flags: flags}, Handle: n.Open(), fs: fs}
 }
 
 func createMemoryFile(c *call) (int64, error) {
@@ -139,16 +139,16 @@ func createMemoryFile(c *call) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return c.install(c.files.newOpenFile(n, linux.O_RDWR|linux.O_LARGEFILE), c.args[1]&closeOnExec != 0)
+	return c.install(c.fs.newOpenFile(n, linux.O_RDWR|linux.O_LARGEFILE), c.args[1]&closeOnExec != 0)
 }
 
 func (f *openFile) canPoll() bool    { return false }
-func (f *openFile) stat() linux.Stat { return f.files.process.statNode(f.Node) }
+func (f *openFile) stat() linux.Stat { return f.fs.machine.current.statNode(f.Node) }
 
 // flush drops the process's record locks: POSIX has any close of the file do so.
-func (f *openFile) flush() {
+func (f *openFile) flush(closer *Process) {
 	if f.flags&linux.O_PATH == 0 {
-		f.ReleaseLocks(nil)
+		f.ReleaseRecordLocks(closer.pid)
 	}
 }
 
@@ -157,11 +157,11 @@ func (f *openFile) close() {
 	switch {
 	case f.flags&linux.O_PATH != 0:
 	case f.mayWrite():
-		f.files.notify(f.Node, linux.IN_CLOSE_WRITE)
+		f.fs.notify(f.Node, linux.IN_CLOSE_WRITE)
 	default:
-		f.files.notify(f.Node, linux.IN_CLOSE_NOWRITE)
+		f.fs.notify(f.Node, linux.IN_CLOSE_NOWRITE)
 	}
-	f.files.notifyIfDeleted(f.Node)
+	f.fs.notifyIfDeleted(f.Node)
 }
 
 func (f *openFile) ioctl(c *call) (int64, error) {
@@ -232,26 +232,23 @@ type fifo struct {
 // fifoEnd is an open FIFO.
 type fifoEnd struct {
 	*pipeEnd
-	fifo  *fifo
-	node  *vfs.Node
-	files *processFiles
+	fifo *fifo
+	node *vfs.Node
+	fs   *fileSystem
 	// writersBefore is fifo.writerOpens when this end was opened without a writer, or else -1. No hangup is reported until one has come.
 	writersBefore int
 }
 
 func (c *call) openFIFO(n *vfs.Node, flags uint32, closeOnExec bool) (int64, error) {
-	shared := c.files.fifos[n]
+	shared := c.fs.fifos[n]
 	if shared == nil {
 		shared = &fifo{pipe: c.newPipe()}
 	}
 	if flags&linux.O_ACCMODE == linux.O_WRONLY && flags&linux.O_NONBLOCK != 0 && shared.readers == 0 {
 		return 0, linux.ENXIO
 	}
-	if c.files.fifos == nil {
-		c.files.fifos = map[*vfs.Node]*fifo{}
-	}
-	c.files.fifos[n] = shared
-	end := &fifoEnd{pipeEnd: shared.open(flags), fifo: shared, node: n, files: c.files, writersBefore: -1}
+	c.fs.fifos[n] = shared
+	end := &fifoEnd{pipeEnd: shared.open(flags), fifo: shared, node: n, fs: c.fs, writersBefore: -1}
 	if end.mayRead() {
 		shared.readerOpens++
 	}
@@ -266,10 +263,11 @@ func (c *call) openFIFO(n *vfs.Node, flags uint32, closeOnExec bool) (int64, err
 		opens = &shared.readerOpens
 	}
 	before := *opens // the other side may have left again by the time this call resumes
-	return c.await(func() bool { return connected || *opens > before }, func(c *call) (int64, error) { return c.install(end, closeOnExec) })
+	install := c.hold(end, func(c *call) (int64, error) { return c.install(end, closeOnExec) })
+	return c.await(restartable, func() bool { return connected || *opens > before }, install)
 }
 
-func (e *fifoEnd) stat() linux.Stat { return e.files.process.statNode(e.node) }
+func (e *fifoEnd) stat() linux.Stat { return e.fs.machine.current.statNode(e.node) }
 
 func (e *fifoEnd) poll() linux.Events {
 	if e.writersBefore == e.fifo.writerOpens {
@@ -280,6 +278,6 @@ func (e *fifoEnd) poll() linux.Events {
 
 func (e *fifoEnd) close() {
 	if e.pipeEnd.close(); e.fifo.readers+e.fifo.writers == 0 {
-		delete(e.files.fifos, e.node)
+		delete(e.fs.fifos, e.node)
 	}
 }

@@ -49,7 +49,7 @@ func (fs *fileSystem) mountSys() {
 			constantFile("devices/system/cpu/present", "0\n"),
 			constantFile("fs/cgroup/cgroup.controllers", "cpu memory\n"),
 			constantFile("fs/cgroup/cpu.max", "max 100000\n"),
-			{"fs/cgroup/memory.current", func() string { return fmt.Sprintln(fs.machine.process.memory.Size()) }},
+			{"fs/cgroup/memory.current", func() string { return fmt.Sprintln(fs.machine.current.memory.Size()) }},
 			constantFile("fs/cgroup/memory.max", "max\n"),
 			constantFile("kernel/mm/transparent_hugepage/enabled", "always madvise [never]\n"),
 		})
@@ -61,7 +61,7 @@ func (fs *fileSystem) mountProc() {
 	fs.Root.Attach("proc", proc)
 	proc.Volatile = true // processes come and go
 	proc.Populate = func(dir *vfs.Node) {
-		if p := fs.machine.process; p != nil && p.files != nil {
+		if p := fs.machine.current; p != nil {
 			p.populateProc(dir)
 		}
 	}
@@ -118,9 +118,9 @@ func (p *Process) populateProc(dir *vfs.Node) {
 }
 
 func (p *Process) populateProcSelf(dir *vfs.Node) {
-	dir.Add("exe", symlinkMode, p.files.executable)
+	dir.Add("exe", symlinkMode, p.executable)
 	dir.Add("root", symlinkMode, "/")
-	dir.Add("cwd", symlinkMode, describePath(p.files.cwd)).Jump = p.files.cwd
+	dir.Add("cwd", symlinkMode, describePath(p.cwd)).Jump = p.cwd
 	descriptors := dir.Add("fd", linux.S_IFDIR|0o500, "")
 	descriptors.Populate, descriptors.Volatile = p.populateProcDescriptors, true
 	addVirtualFiles(dir, []virtualFile{
@@ -177,7 +177,7 @@ func joinTerminated(list []string) string {
 const longestCommandName = 15
 
 func (p *Process) commandName() string {
-	name := cmp.Or(p.settings.name, path.Base(p.files.executable))
+	name := cmp.Or(p.settings.name, path.Base(p.executable))
 	return name[:min(len(name), longestCommandName)]
 }
 
@@ -224,7 +224,7 @@ func (p *Process) formatStat() string {
 
 func (p *Process) formatStatus() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Name:\t%s\nUmask:\t%04o\nState:\tR (running)\nTgid:\t%d\nPid:\t%[3]d\nPPid:\t1\nTracerPid:\t0\n", p.commandName(), p.files.umask, p.pid)
+	fmt.Fprintf(&b, "Name:\t%s\nUmask:\t%04o\nState:\tR (running)\nTgid:\t%d\nPid:\t%[3]d\nPPid:\t1\nTracerPid:\t0\n", p.commandName(), p.umask, p.pid)
 	fmt.Fprintf(&b, "Uid:\t0\t0\t0\t0\nGid:\t0\t0\t0\t0\nFDSize:\t%d\nGroups:\t\n", max(len(p.descriptors), 64))
 	for _, name := range [...]string{"VmPeak", "VmSize", "VmHWM", "VmRSS", "VmData"} {
 		fmt.Fprintf(&b, "%s:\t%8d kB\n", name, p.memory.Size()>>10)

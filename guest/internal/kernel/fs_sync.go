@@ -39,10 +39,10 @@ func (c *call) startSync(node *vfs.Node, start func(done sim.Timer)) *pendingSyn
 		return s
 	}
 	// The start of any sync may evict the pages that an earlier one failed to write.
-	c.files.maps.writeBackFailed()
+	c.fs.maps.writeBackFailed()
 	start(s.timer)
 	fs.ReportSync(node)
-	c.files.maps.reloadFailed()
+	c.fs.maps.reloadFailed()
 	c.reportFileEvent("sync", node)
 	return s
 }
@@ -59,9 +59,7 @@ func (fs *fileSystem) handleTimer(timer sim.Timer) {
 		s.err = vfs.Errno(m.Disk().SyncResult(timer))
 		m.failedSync = m.failedSync || s.err != nil
 	}
-	if m.process != nil {
-		m.process.files.maps.noteSyncResult(s.node, s.err)
-	}
+	fs.maps.noteSyncResult(s.node, s.err)
 	m.reportFileEvent("synced", s.node)
 }
 
@@ -74,12 +72,12 @@ func (c *call) syncDescriptor(dataOnly bool) (int64, error) {
 		return 0, linux.EINVAL
 	}
 	begin := func(c *call) (int64, error) {
-		c.files.maps.writeBack(f.Node, vfs.WholeFile)
+		c.fs.maps.writeBack(f.Node, vfs.WholeFile)
 		return c.syncFiles(0, dataOnly, &f.Handle)
 	}
 	if c.config.Event != nil && f.Mount.Kind == vfs.Disk {
 		if stall := c.ReportStallPoint(FsyncEvent, f.Node.Path()); stall > 0 {
-			return c.awaitUntil(c.Monotonic()+stall, func() bool { return false }, begin)
+			return c.awaitUntil(c.Monotonic()+stall, uninterruptible, func() bool { return false }, begin)
 		}
 	}
 	return begin(c)
@@ -95,7 +93,7 @@ func (c *call) syncFiles(result int64, dataOnly bool, handles ...*vfs.Handle) (i
 	}
 	h, rest := handles[0], handles[1:]
 	s := c.startSync(h.Node, func(done sim.Timer) { h.StartSync(h.SyncScope(dataOnly), done) })
-	return c.await(s.isDone, func(c *call) (int64, error) {
+	return c.await(uninterruptible, s.isDone, func(c *call) (int64, error) {
 		if s.err != nil {
 			return 0, s.err
 		}
@@ -104,9 +102,9 @@ func (c *call) syncFiles(result int64, dataOnly bool, handles ...*vfs.Handle) (i
 }
 
 func (c *call) syncDisk(reportsErrors bool) (int64, error) {
-	c.files.maps.writeBackAll()
+	c.fs.maps.writeBackAll()
 	s := c.startSync(nil, c.Disk().StartSync)
-	return c.await(s.isDone, func(*call) (int64, error) {
+	return c.await(uninterruptible, s.isDone, func(*call) (int64, error) {
 		if reportsErrors {
 			return 0, s.err
 		}

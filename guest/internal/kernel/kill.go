@@ -9,8 +9,8 @@ const killTimer = "kill before sync"
 func KillBeforeSync(env sim.Env, n int) { env.SetTimer(sim.Timer{Name: killTimer, Key: uint64(n)}, 0) }
 
 func (m *Machine) setKillBeforeSync(n uint64) {
-	if m.process != nil {
-		m.process.signals.killBeforeSync = n
+	if m.main != nil {
+		m.main.program.killBeforeSync = n
 	}
 }
 
@@ -19,14 +19,14 @@ func withKillPoint(name string, h handler) handler {
 	switch name {
 	case "fsync", "fdatasync", "sync", "syncfs", "msync":
 		return func(c *call) (int64, error) {
-			switch c.signals.killBeforeSync {
+			switch c.program.killBeforeSync {
 			case 0:
 			case 1:
 				c.stopping, c.signalled = true, true
 				c.queueSignal(sigKill)
 				c.maybeDie()
 			default:
-				c.signals.killBeforeSync--
+				c.program.killBeforeSync--
 			}
 			return h(c)
 		}

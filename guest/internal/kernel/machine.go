@@ -28,25 +28,36 @@ type Config struct {
 	Event func(kind, subject string) // see guest.Options; may be nil
 }
 
-// Machine is the state that outlives a process: network stacks, files and the page cache.
+// Machine is a node from its boot to its crash: the state that its processes share, and that outlives them.
 type Machine struct {
 	*sim.Proc
 	config Config
 	fs     *fileSystem
 	net    *network
-	speed  speed
 
-	process  *Process            // nil between two
-	lastPID  int                 // of the latest process
-	lastPipe uint64              // inode number of the latest pipe
-	heard    map[sim.NodeID]bool // nodes from which a message has arrived since the process started
-	stopping bool                // a signal was sent, and the supervisor is to wait for Start
+	speed speed
+	// clock is the time of Elapsed up to which the CPU is occupied. All processes share it, so none sees time go backward.
+	clock  time.Duration
+	busy   time.Duration // CPU time since the machine last had nothing to do
+	timers []*timerFile  // the open ones
 
-	inEvent    bool          // see KillAtEvent
-	stall      time.Duration // see StallAtEvent
-	notified   bool          // see IdleUntilNotified
-	signalled  bool          // see WasSignalled
-	failedSync bool          // see HasFailedSync
+	// processes are those that are not closed, by ascending pid.
+	processes []*Process
+	// main is the process that the supervisor started, and that signals from outside reach. It is nil between two.
+	main *Process
+	// current made the call in progress, or else the latest. Files can be shared, so they ask it and not their creator.
+	current  *Process
+	lastPID  int    // numbers are not reused
+	lastPipe uint64 // inode number of the latest pipe
+
+	heard      map[sim.NodeID]bool // nodes from which a message has arrived since main started
+	stopping   bool                // a signal was sent, and the supervisor is to wait for Start
+	signalled  bool                // the latest main was sent a signal from outside
+	notified   bool                // Notify has arrived since IdleUntilNotified began
+	failedSync bool                // a sync has failed since the boot
+
+	inEvent bool          // Config.Event is being called, so main is not nil
+	stall   time.Duration // the longest that was requested for the current stall point
 }
 
 // Boot returns the machine of a node that has just started.
@@ -95,14 +106,14 @@ func (m *Machine) receiveMail(mail sim.Mail) {
 		}
 	case timer.Name == signalTimer:
 		m.stopping, m.signalled = true, true
-		if m.process != nil {
-			m.process.queueSignal(int(timer.Key))
+		if m.main != nil {
+			m.main.queueSignal(int(timer.Key))
 		}
 	case timer.Name == notifyTimer:
 		m.notified = true
-		if m.process != nil && timer.Key != 0 {
+		if m.main != nil && timer.Key != 0 {
 			m.signalled = true
-			m.process.queueSignal(int(timer.Key))
+			m.main.queueSignal(int(timer.Key))
 		}
 	case timer.Name == startTimer:
 		m.stopping = false
@@ -141,3 +152,14 @@ func (m *Machine) IdleUntilNotified() {
 
 // HasHeard reports whether a message from a node has arrived since the latest process started.
 func (m *Machine) HasHeard(from sim.NodeID) bool { return m.heard[from] }
+
+// allDescriptors yields the file of each open descriptor of each process.
+func (m *Machine) allDescriptors(yield func(file) bool) {
+	for _, p := range m.processes {
+		for _, d := range p.descriptors {
+			if d.file != nil && !yield(d.file) {
+				return
+			}
+		}
+	}
+}

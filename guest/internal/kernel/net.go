@@ -49,7 +49,7 @@ func (n *network) receive(from sim.NodeID, msg sim.Message) bool {
 	return n.tcp.Receive(from, msg) || n.udp.Receive(from, msg)
 }
 
-func (n *network) chargeLoopback() { n.machine.process.charge(loopbackCost) }
+func (n *network) chargeLoopback() { n.machine.current.charge(loopbackCost) }
 
 func (n *network) noteContact(peer sim.NodeID) {
 	if contact := n.machine.config.Contact; contact != nil && peer != n.host.ID {
@@ -57,24 +57,24 @@ func (n *network) noteContact(peer sim.NodeID) {
 	}
 }
 
-// ListeningPorts are the TCP ports at which the process listens, on any address.
-func (p *Process) ListeningPorts() []uint16 {
-	return p.findListeningPorts(func(inet.IP) bool { return true })
+// ListeningPorts are the TCP ports at which any process listens, on any address.
+func (m *Machine) ListeningPorts() []uint16 {
+	return m.findListeningPorts(func(inet.IP) bool { return true })
 }
 
 // LoopbackPorts are those of ListeningPorts that other nodes cannot reach, because they are bound to loopback addresses only.
-func (p *Process) LoopbackPorts() []uint16 {
-	reachable := p.findListeningPorts(func(ip inet.IP) bool { return !ip.IsLoopback() })
-	ports := slices.DeleteFunc(p.ListeningPorts(), func(port uint16) bool { return slices.Contains(reachable, port) })
+func (m *Machine) LoopbackPorts() []uint16 {
+	reachable := m.findListeningPorts(func(ip inet.IP) bool { return !ip.IsLoopback() })
+	ports := slices.DeleteFunc(m.ListeningPorts(), func(port uint16) bool { return slices.Contains(reachable, port) })
 	if len(ports) == 0 {
 		return nil
 	}
 	return ports
 }
 
-func (p *Process) findListeningPorts(matches func(inet.IP) bool) (ports []uint16) {
-	for _, d := range p.descriptors {
-		if s, ok := d.file.(*tcpSocket); ok && s.listener != nil && matches(s.local.IP) && !slices.Contains(ports, s.local.Port) {
+func (m *Machine) findListeningPorts(matches func(inet.IP) bool) (ports []uint16) {
+	for f := range m.allDescriptors {
+		if s, ok := f.(*tcpSocket); ok && s.listener != nil && matches(s.local.IP) && !slices.Contains(ports, s.local.Port) {
 			ports = append(ports, s.local.Port)
 		}
 	}

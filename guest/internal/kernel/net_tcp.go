@@ -219,7 +219,7 @@ func (s *tcpSocket) linger(c *call) (int64, error) {
 		return 0, nil
 	}
 	deadline := c.Monotonic() + time.Duration(s.options[optionLingerSeconds])*time.Second
-	return c.awaitUntil(deadline, func() bool { return s.conn.Failure() != nil || s.conn.Info().EndAcked }, returnZero)
+	return c.awaitUntil(deadline, finishedEarly, func() bool { return s.conn.Failure() != nil || s.conn.Info().EndAcked }, returnZero)
 }
 
 func (s *tcpSocket) localName(b []byte) []byte {

@@ -81,7 +81,7 @@ func (s *unixSocket) bind(name []byte) error {
 	case path[0] == 0:
 		return s.bindAbstract(path)
 	}
-	inode, err := s.net.machine.process.files.createSocketFile(path)
+	inode, err := s.net.machine.current.createSocketFile(path)
 	if errnoOf(err) == linux.EEXIST {
 		return linux.EADDRINUSE
 	}
@@ -117,7 +117,7 @@ func (s *unixSocket) findSocket(name []byte) (*unixSocket, error) {
 	key := unixName{abstract: path, kind: s.kind}
 	if path[0] != 0 {
 		key = unixName{}
-		if key.inode, err = s.net.machine.process.files.findSocketFile(path); err != nil {
+		if key.inode, err = s.net.machine.current.findSocketFile(path); err != nil {
 			return nil, err
 		}
 	}
@@ -361,7 +361,7 @@ func (s *unixSocket) decodeRights(control []byte) (rights []file, err error) {
 			return linux.EINVAL
 		}
 		for ; len(data) >= 4; data = data[4:] {
-			f := s.net.machine.process.lookUp(int32(binary.LittleEndian.Uint32(data)))
+			f := s.net.machine.current.lookUp(int32(binary.LittleEndian.Uint32(data)))
 			if f == nil {
 				return linux.EBADF
 			}
@@ -374,7 +374,7 @@ func (s *unixSocket) decodeRights(control []byte) (rights []file, err error) {
 
 // encodeCredentials returns the struct ucred of the machine's only process.
 func (n *network) encodeCredentials() []byte {
-	return appendUint32s(nil, uint32(n.machine.process.pid), 0, 0)
+	return appendUint32s(nil, uint32(n.machine.current.pid), 0, 0)
 }
 
 func (s *unixSocket) read(b []byte) (int, error) {

@@ -164,7 +164,7 @@ type outputStream struct {
 	description
 	to       io.Writer
 	isDevice bool
-	counted  bool // in Process.devices
+	counted  bool // in program.devices
 }
 
 func newOutputStream(to io.Writer) *outputStream {
@@ -172,7 +172,7 @@ func newOutputStream(to io.Writer) *outputStream {
 }
 
 func (p *Process) openDevice(to io.Writer) *outputStream {
-	p.devices++
+	p.program.devices++
 	return &outputStream{description: description{flags: linux.O_WRONLY}, to: to, isDevice: true, counted: true}
 }
 
@@ -180,12 +180,12 @@ func (p *Process) openDevice(to io.Writer) *outputStream {
 func (c *call) dropRefusedDevice() {
 	if s, ok := c.lookUp(c.int32(0)).(*outputStream); ok && s.counted && c.used == s.state() {
 		s.counted = false
-		c.devices--
+		c.program.devices--
 	}
 }
 
 // CountWorkingDevices returns how often the process has opened one of Exec.Devices without a call on it failing since.
-func (p *Process) CountWorkingDevices() int { return p.devices }
+func (p *Process) CountWorkingDevices() int { return p.program.devices }
 
 func (s *outputStream) write(b []byte) (int, error) { return s.to.Write(b) }
 func (s *outputStream) poll() linux.Events          { return linux.POLLOUT }

@@ -45,7 +45,7 @@ var pollCalls = handlers{
 
 // awaitCount blocks until count is positive or the deadline has passed, and returns the count.
 func (c *call) awaitCount(deadline time.Duration, count func() int64) (int64, error) {
-	return c.awaitUntil(deadline, func() bool { return count() > 0 }, func(*call) (int64, error) { return count(), nil })
+	return c.awaitUntil(deadline, neverRestarted, func() bool { return count() > 0 }, func(*call) (int64, error) { return count(), nil })
 }
 
 func (c *call) pollDescriptors(deadline time.Duration, err error) (int64, error) {
@@ -206,7 +206,7 @@ func waitForEpoll(c *call) (int64, error) {
 		return 0, linux.EINVAL
 	}
 	room := c.bytes(1, epollEventSize*uint64(c.int32(2)))
-	return c.awaitUntil(c.deadlineOfMilliseconds(3), func() bool { return e.poll() != 0 }, func(*call) (int64, error) {
+	return c.awaitUntil(c.deadlineOfMilliseconds(3), neverRestarted, func() bool { return e.poll() != 0 }, func(*call) (int64, error) {
 		return e.takeEvents(room), nil
 	})
 }

@@ -1,17 +1,18 @@
 package kernel
 
 import (
-	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 )
 
 // Memory is the address space of a process. It consists of whole pages, which need not be contiguous.
 type Memory interface {
-	// Bytes returns the memory at an address, or false if the process has none there. The slice stays valid until the process ends.
+	// Bytes returns the memory at an address, or false if the process has none there. The slice stays valid until the call has a
+	// result, or until the process ends if the memory came from Grow.
 	Bytes(address, length uint64) ([]byte, bool)
 	// Grow adds at least so many bytes of zeros, aligned to 64 KiB, for memory maps. They cannot be given back.
 	Grow(length uint64) (address uint64, ok bool)
@@ -33,63 +34,125 @@ type Exec struct {
 	CallSite func() string
 }
 
-// Process is one run of a program.
+// Process is an address space with its descriptors, working directory and limits. Its threads make the system calls.
 type Process struct {
 	*Machine
-	exec   Exec
-	memory Memory
-	pid    int
+	program    *program
+	exec       Exec
+	executable string // an absolute path
+	pid        int
 
-	descriptors []descriptor // by number
+	memory Memory
+	space  addressSpace
+
+	descriptors []descriptor // by number; each holds a reference to its file
 	firstFree   int          // no lower descriptor is free
+	cwd         *vfs.Node    // a directory, which may have been removed
+	umask       uint32
 	limits      [resources]limit
-	files       *processFiles
 	signals     signalState
-	timers      []*timerFile
-	devices     int // opens of Exec.Devices, less those on which a call has failed
 	settings    settings
 
-	clock   time.Duration // a time of Elapsed, which may be ahead of the simulation's
-	started time.Duration // likewise
+	started time.Duration // a time of Monotonic
 	cpu     time.Duration // charged so far
 
-	cpuAtWait time.Duration // when the process last had nothing to do
-
-	spare    *call     // saves an allocation for each call that does not block
-	transfer *transfer // likewise for each message of a socket
-	blocked  []*call   // in the order in which they blocked
+	blocked    []*Thread // in the order in which they blocked
+	idleThread *Thread   // saves an allocation for each call of Syscall that does not block
+	transfer   *transfer // likewise for each message of a socket
 }
 
-// firstPID is not 1, which programs take for an init process.
-const firstPID = 100
+// program is the state that a started process shares with its descendants. Like a container, they are killed together.
+type program struct {
+	started        time.Duration // a time of Monotonic
+	fatal          int           // the signal that they are about to die of, or 0
+	killBeforeSync uint64        // counts down to the sync of KillBeforeSync; 0 if there is none
+	devices        int           // opens of Exec.Devices, less those on which a call has failed
+}
 
-// Start creates a process. The previous one must be closed.
+const (
+	// firstPID is not 1, which programs take for an init process.
+	firstPID     = 100
+	defaultUmask = 0o022
+)
+
+// Start creates the machine's main process. The previous one must be closed.
 func (m *Machine) Start(e Exec) *Process {
-	m.lastPID++
-	p := &Process{Machine: m, exec: e, memory: e.Memory, pid: m.lastPID, limits: defaultLimits(), clock: m.Elapsed(), started: m.Elapsed()}
-	m.process, m.signalled = p, false
+	if len(m.processes) == 0 { // no process is left that has seen the clock's lead
+		m.clock = m.Elapsed()
+		m.busy = 0
+		m.fs.maps.wroteBack = 0
+	}
+	p := m.addProcess(&program{started: m.Monotonic()}, e)
+	m.current = p
+	m.main = p
+	m.signalled = false
 	clear(m.heard)
 	for _, stream := range []file{newInputStream(e.Stdin), newOutputStream(e.Stdout), newOutputStream(e.Stderr)} {
 		_, _ = p.install(stream, false) // the table is empty
 	}
-	p.files = newProcessFiles(p)
+	p.provideProgramFiles()
 	return p
+}
+
+func (m *Machine) addProcess(of *program, e Exec) *Process {
+	p := &Process{
+		Machine: m, program: of, exec: e, memory: e.Memory, pid: m.AllocateID(),
+		umask: defaultUmask, limits: defaultLimits(), started: m.Monotonic(),
+	}
+	p.space = addressSpace{fileMappings: &m.fs.maps, process: p}
+	m.processes = append(m.processes, p)
+	return p
+}
+
+// AllocateID returns a number for a process or a thread.
+func (m *Machine) AllocateID() int {
+	m.lastPID++
+	return m.lastPID
+}
+
+// PID returns the process's number.
+func (p *Process) PID() int { return p.pid }
+
+// Fork creates a process that shares the open files of p, and has neither its record locks nor its threads. The back end copies
+// the memory, with its maps.
+func (p *Process) Fork(memory Memory) *Process {
+	e := p.exec
+	e.Memory = memory
+	child := p.addProcess(p.program, e)
+	child.executable = p.executable
+	child.cwd = p.cwd
+	child.umask = p.umask
+	child.limits = p.limits
+	child.settings = p.settings
+	child.descriptors = slices.Clone(p.descriptors)
+	for _, d := range child.descriptors {
+		if d.file != nil {
+			retain(d.file)
+		}
+	}
+	return child
 }
 
 // Close frees the resources of a process that has ended. After a crash of the machine, nothing more reaches the disk.
 func (p *Process) Close() {
-	p.files.close()
+	// Stores to memory maps come first: a peer that sees a socket close or a lock drop may rely on them.
+	p.current = p
+	p.space.close()
 	for number := range p.descriptors {
 		_ = p.closeDescriptor(int32(number)) // it may be free
 	}
-	for _, c := range p.blocked {
-		if c.held != nil {
-			release(c.held)
-		}
+	for len(p.blocked) > 0 {
+		p.blocked[0].Cancel()
 	}
-	p.blocked = nil
-	p.net.closeFilesInFlight()
-	p.Machine.process = nil
+	// Sockets in flight can hold each other open. They are certainly unreachable once no process is left to receive them.
+	if len(p.processes) == 1 {
+		p.net.closeFilesInFlight()
+	}
+	p.processes = slices.DeleteFunc(p.processes, func(other *Process) bool { return other == p })
+	if p.main == p {
+		p.main = nil
+	}
+	p.current = p.main
 }
 
 // Exit ends a process: the kernel panics with it, and the back end recovers.
@@ -103,188 +166,4 @@ func (e *Exit) Error() string {
 		return fmt.Sprintf("signal %d", e.Signal)
 	}
 	return fmt.Sprintf("exit status %d", e.Code)
-}
-
-var processCalls = handlers{
-	"exit":              exitProcess,
-	"exit_group":        exitProcess,
-	"getpid":            getPID,
-	"gettid":            getPID,
-	"getpgrp":           getPID,
-	"getpgid":           getPID,
-	"getsid":            getPID,
-	"getppid":           func(*call) (int64, error) { return 1, nil },
-	"getuid":            returnZero,
-	"geteuid":           returnZero,
-	"getgid":            returnZero,
-	"getegid":           returnZero,
-	"getgroups":         returnZero,
-	"getresuid":         getIDs,
-	"getresgid":         getIDs,
-	"setpgid":           returnZero,
-	"setpriority":       returnZero,
-	"getpriority":       func(*call) (int64, error) { return 20, nil }, // 20 minus the nice value
-	"sched_yield":       returnZero,
-	"sched_setaffinity": returnZero,
-	"sched_getaffinity": getAffinity,
-	"membarrier":        returnZero,
-	"wait4":             failWithoutChild,
-	"waitid":            failWithoutChild,
-	"prctl":             controlProcess,
-	"pidfd_open":        func(*call) (int64, error) { return 0, linux.ENOSYS }, // as before Linux 5.3; package os only probes it
-	"uname":             getUname,
-	"sysinfo":           getSysinfo,
-	"getrusage":         getUsage,
-	"getrandom":         func(c *call) (int64, error) { return int64(c.FillRandom(c.buffer(0))), nil },
-	"getrlimit":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[0], 0, c.args[1]) },
-	"setrlimit":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[0], c.args[1], 0) },
-	"prlimit64":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[1], c.args[2], c.args[3]) },
-}
-
-func returnZero(*call) (int64, error)       { return 0, nil }
-func failWithoutChild(*call) (int64, error) { return 0, linux.ECHILD }
-func getPID(c *call) (int64, error)         { return int64(c.pid), nil }
-func exitProcess(c *call) (int64, error)    { panic(&Exit{Code: int(c.args[0] & 0xff)}) }
-
-func getIDs(c *call) (int64, error) {
-	for i := range 3 {
-		c.putUint32(i, 0)
-	}
-	return 0, nil
-}
-
-func getAffinity(c *call) (int64, error) {
-	const size = 8
-	if c.args[1] < size {
-		return 0, linux.EINVAL
-	}
-	c.putUint64(2, 1)
-	return size, nil
-}
-
-// settings are the values of prctl. They can be read back, and restrict nothing.
-type settings struct {
-	undumpable      bool
-	noNewPrivileges int64
-	name            string // empty until it is set
-}
-
-func controlProcess(c *call) (int64, error) {
-	const getDumpable, setDumpable, setName, getName, setNoNewPrivileges, getNoNewPrivileges = 3, 4, 15, 16, 38, 39
-	switch s, option := &c.settings, c.int32(0); {
-	case option == setDumpable && c.args[1] > 1, option == setNoNewPrivileges && c.args[1] != 1:
-		return 0, linux.EINVAL
-	case option == setDumpable:
-		s.undumpable = c.args[1] == 0
-	case option == getDumpable && s.undumpable:
-	case option == getDumpable:
-		return 1, nil
-	case option == setNoNewPrivileges:
-		s.noNewPrivileges = 1
-	case option == getNoNewPrivileges:
-		return s.noNewPrivileges, nil
-	case option == setName:
-		name, err := c.string(1)
-		s.name = name
-		return 0, err
-	case option == getName:
-		b := c.bytes(1, longestCommandName+1)
-		clear(b[copy(b, c.commandName()):])
-	default:
-		return c.unsupported(fmt.Sprint("option ", option), linux.EINVAL)
-	}
-	return 0, nil
-}
-
-// kernelRelease is the version of Linux that a machine claims.
-const kernelRelease = "6.1.0"
-
-func getUname(c *call) (int64, error) {
-	const field = 65
-	b := c.bytes(0, 6*field)
-	clear(b)
-	for i, text := range [...]string{"Linux", c.config.Name, kernelRelease, "#1 seedbed", "x86_64", "(none)"} {
-		copy(b[i*field:][:field-1], text)
-	}
-	return 0, nil
-}
-
-func getSysinfo(c *call) (int64, error) {
-	b := c.bytes(0, 112)
-	clear(b)
-	binary.LittleEndian.PutUint64(b, uint64(c.Elapsed()/time.Second))
-	binary.LittleEndian.PutUint64(b[32:], c.memory.Limit())
-	binary.LittleEndian.PutUint64(b[40:], c.memory.Limit()-c.memory.Size())
-	b[80], b[104] = 1, 1 // processes, and bytes in the unit of memory
-	return 0, nil
-}
-
-func getUsage(c *call) (int64, error) {
-	const self, thread, children = 0, 1, -1
-	who := c.int32(0)
-	if who != self && who != thread && who != children {
-		return 0, linux.EINVAL
-	}
-	b := c.bytes(1, 144)
-	clear(b)
-	if who != children {
-		linux.EncodeTimeval(b, c.cpu)
-		binary.LittleEndian.PutUint64(b[32:], c.memory.Size()>>10)
-	}
-	return 0, nil
-}
-
-// FillRandom fills b from the node's stream of randomness, and returns its length.
-func (m *Machine) FillRandom(b []byte) int {
-	for at := 0; at < len(b); at += 8 {
-		var word [8]byte
-		binary.LittleEndian.PutUint64(word[:], m.Rand().Uint64())
-		copy(b[at:], word[:])
-	}
-	return len(b)
-}
-
-// limit is a resource limit. Only that of open files is enforced.
-type limit struct{ soft, hard uint64 }
-
-const (
-	resources     = 16
-	limitOfStack  = 3
-	limitOfFiles  = 7
-	unlimited     = 1<<64 - 1
-	mostOpenFiles = 1 << 20
-)
-
-func defaultLimits() (limits [resources]limit) {
-	for i := range limits {
-		limits[i] = limit{unlimited, unlimited}
-	}
-	limits[limitOfStack].soft = 8 << 20
-	limits[limitOfFiles] = limit{mostOpenFiles, mostOpenFiles}
-	return limits
-}
-
-// exchangeLimit sets a limit from one address, and stores its previous value at another. Either may be 0.
-func (c *call) exchangeLimit(resource, from, to uint64) (int64, error) {
-	if resource >= resources {
-		return 0, linux.EINVAL
-	}
-	old := c.limits[resource]
-	if from != 0 {
-		b := c.bytesAt(from, 16)
-		next := limit{binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])}
-		switch {
-		case next.soft > next.hard:
-			return 0, linux.EINVAL
-		case resource == limitOfFiles && next.hard > mostOpenFiles:
-			return 0, linux.EPERM
-		}
-		c.limits[resource] = next
-	}
-	if to != 0 {
-		b := c.bytesAt(to, 16)
-		binary.LittleEndian.PutUint64(b, old.soft)
-		binary.LittleEndian.PutUint64(b[8:], old.hard)
-	}
-	return 0, nil
 }

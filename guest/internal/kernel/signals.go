@@ -44,9 +44,6 @@ var fatalSignals = []int{1, 2, 3, 4, 5, 6, 7, 8, sigKill, 11, 15, 16, 31}
 type signalState struct {
 	actions [signalCount]uint64
 	pending []int
-	fatal   int // the signal that the process is about to die of
-
-	killBeforeSync uint64 // counts down to the sync of KillBeforeSync; 0 if there is none
 }
 
 func (p *Process) queueSignal(number int) {
@@ -54,13 +51,13 @@ func (p *Process) queueSignal(number int) {
 	case number <= 0 || number >= signalCount:
 	case s.actions[number] > actionIgnore:
 		s.pending = append(s.pending, number)
-	case s.actions[number] == actionDefault && s.fatal == 0 && slices.Contains(fatalSignals, number):
-		s.fatal = number
+	case s.actions[number] == actionDefault && p.program.fatal == 0 && slices.Contains(fatalSignals, number):
+		p.program.fatal = number
 	}
 }
 
 func (p *Process) maybeDie() {
-	if number := p.signals.fatal; number != 0 {
+	if number := p.program.fatal; number != 0 {
 		panic(&Exit{Code: 128 + number, Signal: number})
 	}
 }

@@ -20,7 +20,7 @@ var timerCalls = handlers{
 // timerFile is a timerfd.
 type timerFile struct {
 	description
-	process  *Process
+	machine  *Machine
 	clock    int32
 	expiry   time.Duration // the first that has not been read, a time of Monotonic; Never if the timer is disarmed
 	interval time.Duration // 0 if it expires once
@@ -35,7 +35,7 @@ func createTimer(c *call) (int64, error) {
 	if clock != realtime && clock != monotonic && clock != boottime || flags&^(linux.O_CLOEXEC|linux.O_NONBLOCK) != 0 {
 		return 0, linux.EINVAL
 	}
-	t := &timerFile{description: description{flags: linux.O_RDWR | flags&linux.O_NONBLOCK}, process: c.Process, clock: clock, expiry: Never}
+	t := &timerFile{description: description{flags: linux.O_RDWR | flags&linux.O_NONBLOCK}, machine: c.Machine, clock: clock, expiry: Never}
 	c.timers = append(c.timers, t)
 	return c.install(t, flags&linux.O_CLOEXEC != 0)
 }
@@ -79,7 +79,7 @@ func setTimer(c *call, t *timerFile) (int64, error) {
 
 // countExpiries returns the number of unread expiries, and the time of the next one.
 func (t *timerFile) countExpiries() (count, next time.Duration) {
-	switch now := t.process.Monotonic(); {
+	switch now := t.machine.Monotonic(); {
 	case now < t.expiry:
 		return 0, t.expiry
 	case t.interval == 0:
@@ -94,7 +94,7 @@ func (t *timerFile) encodeSetting(b []byte) {
 	clear(b)
 	linux.EncodeTimespec(b, int64(t.interval))
 	if _, next := t.countExpiries(); next != Never {
-		linux.EncodeTimespec(b[linux.TimespecSize:], int64(next-t.process.Monotonic()))
+		linux.EncodeTimespec(b[linux.TimespecSize:], int64(next-t.machine.Monotonic()))
 	}
 }
 
@@ -112,21 +112,21 @@ func (t *timerFile) read(b []byte) (int, error) {
 }
 
 func (t *timerFile) poll() linux.Events {
-	if t.expiry <= t.process.Monotonic() {
+	if t.expiry <= t.machine.Monotonic() {
 		return linux.POLLIN
 	}
 	return 0
 }
 
 func (t *timerFile) close() {
-	t.process.timers = slices.DeleteFunc(t.process.timers, func(other *timerFile) bool { return other == t })
+	t.machine.timers = slices.DeleteFunc(t.machine.timers, func(other *timerFile) bool { return other == t })
 }
 
 // nextTimerExpiry returns the first expiry of a timerfd that the simulation has yet to reach, or Never.
-func (p *Process) nextTimerExpiry() time.Duration {
+func (m *Machine) nextTimerExpiry() time.Duration {
 	next := Never
-	for _, t := range p.timers {
-		if t.expiry > p.Elapsed() {
+	for _, t := range m.timers {
+		if t.expiry > m.Elapsed() {
 			next = min(next, t.expiry)
 		}
 	}

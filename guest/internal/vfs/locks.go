@@ -19,13 +19,16 @@ const (
 // Lock is an advisory lock on a range of a file.
 type Lock struct {
 	Kind  LockKind
-	Owner *Handle // nil for the process, which owns POSIX record locks
+	Owner *Handle // nil for a POSIX record lock
+	PID   int     // of the process that owns a POSIX record lock; 0 if there is an Owner
 	Flock bool    // locks of flock and of fcntl do not see each other
 	volume.Extent
 }
 
 // WholeFile is the range of a lock on all of a file, however it grows.
 var WholeFile = volume.Extent{End: math.MaxInt64}
+
+func (l Lock) sharesOwner(other Lock) bool { return l.Owner == other.Owner && l.PID == other.PID }
 
 func (l Lock) overlaps(other Lock) bool {
 	return l.Flock == other.Flock && l.Off < other.End && other.Off < l.End
@@ -34,7 +37,7 @@ func (l Lock) overlaps(other Lock) bool {
 // FindConflict returns a lock of another owner that prevents l.
 func (n *Node) FindConflict(l Lock) (Lock, bool) {
 	for _, held := range n.locks {
-		if l.Kind != Unlocked && held.Owner != l.Owner && held.overlaps(l) && (held.Kind == Exclusive || l.Kind == Exclusive) {
+		if l.Kind != Unlocked && !held.sharesOwner(l) && held.overlaps(l) && (held.Kind == Exclusive || l.Kind == Exclusive) {
 			return held, true
 		}
 	}
@@ -50,7 +53,7 @@ func (n *Node) SetLock(l Lock) bool {
 	merged := l
 	for _, held := range n.locks {
 		switch {
-		case held.Owner != l.Owner || held.Flock != l.Flock || held.End < l.Off || l.End < held.Off:
+		case !held.sharesOwner(l) || held.Flock != l.Flock || held.End < l.Off || l.End < held.Off:
 			locks = append(locks, held)
 		case held.Kind == l.Kind:
 			merged.Extent = volume.Extent{Off: min(merged.Off, held.Off), End: max(merged.End, held.End)}
@@ -69,8 +72,7 @@ func (n *Node) ReleaseLocks(owner *Handle) {
 	n.locks = slices.DeleteFunc(n.locks, func(l Lock) bool { return l.Owner == owner })
 }
 
-// HasLocks reports whether anyone holds a lock on the file.
-func (n *Node) HasLocks() bool { return len(n.locks) > 0 }
-
-// ReleaseAllLocks drops the locks of all owners.
-func (n *Node) ReleaseAllLocks() { n.locks = nil }
+// ReleaseRecordLocks drops the POSIX record locks of a process.
+func (n *Node) ReleaseRecordLocks(pid int) {
+	n.locks = slices.DeleteFunc(n.locks, func(l Lock) bool { return l.PID == pid })
+}
