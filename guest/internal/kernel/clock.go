@@ -65,7 +65,7 @@ func (p *Process) CatchUp() {
 		return
 	}
 	for p.Elapsed() < p.clock {
-		p.waitForEvent(p.clock)
+		p.receiveEvents(p.clock)
 		p.fs.maps.maybeWriteBack()
 		p.maybeDie()
 	}
@@ -107,7 +107,8 @@ var clockCalls = handlers{
 	"clock_nanosleep": sleepOnClock,
 }
 
-func (p *Process) readClock(id int32) (int64, error) {
+// ReadClock returns the nanoseconds of a clock, by its ID.
+func (p *Process) ReadClock(id int32) (int64, error) {
 	const realtime, monotonic, processCPU, threadCPU, monotonicRaw, realtimeCoarse, monotonicCoarse, boottime = 0, 1, 2, 3, 4, 5, 6, 7
 	switch id {
 	case realtime, realtimeCoarse:
@@ -121,7 +122,7 @@ func (p *Process) readClock(id int32) (int64, error) {
 }
 
 func getClockTime(c *call) (int64, error) {
-	t, err := c.readClock(c.int32(0))
+	t, err := c.ReadClock(c.int32(0))
 	if err == nil {
 		linux.EncodeTimespec(c.bytes(1, linux.TimespecSize), t)
 	}
@@ -129,7 +130,7 @@ func getClockTime(c *call) (int64, error) {
 }
 
 func getClockResolution(c *call) (int64, error) {
-	_, err := c.readClock(c.int32(0))
+	_, err := c.ReadClock(c.int32(0))
 	if err == nil && c.args[1] != 0 {
 		linux.EncodeTimespec(c.bytes(1, linux.TimespecSize), 1)
 	}
@@ -162,7 +163,7 @@ func getTimes(c *call) (int64, error) {
 
 func sleepOnClock(c *call) (int64, error) {
 	const absolute = 1
-	now, err := c.readClock(c.int32(0))
+	now, err := c.ReadClock(c.int32(0))
 	if err != nil {
 		return 0, err
 	}
@@ -185,15 +186,15 @@ func (c *call) deadlineOf(i int, unit time.Duration) (time.Duration, error) {
 	if c.args[i] == 0 {
 		return Never, nil
 	}
-	d, err := decodeDuration(c.bytes(i, linux.TimespecSize), unit)
+	d, err := DecodeDuration(c.bytes(i, linux.TimespecSize), unit)
 	if err != nil || d == Never {
 		return d, err
 	}
 	return c.Monotonic() + d, nil
 }
 
-// decodeDuration decodes a struct timespec or timeval. Centuries become Never.
-func decodeDuration(b []byte, unit time.Duration) (time.Duration, error) {
+// DecodeDuration decodes a struct timespec or timeval. Centuries become Never.
+func DecodeDuration(b []byte, unit time.Duration) (time.Duration, error) {
 	seconds, fraction := time.Duration(binary.LittleEndian.Uint64(b)), time.Duration(binary.LittleEndian.Uint64(b[8:]))
 	switch {
 	case seconds < 0 || fraction < 0 || fraction >= time.Second/unit:

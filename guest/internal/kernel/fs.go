@@ -74,6 +74,9 @@ func (p *Process) provideProgramFiles() {
 			p.cwd = n
 		}
 	}
+	if p.exec.Tasks != nil {
+		return
+	}
 	p.executable = "/usr/local/bin/program"
 	if len(p.exec.Args) > 0 {
 		p.executable = path.Join("/usr/local/bin", path.Base(p.exec.Args[0]))

@@ -24,10 +24,10 @@ type fileMappings struct {
 // Whole pages are then written to the file, as Linux does, and the bytes that changed are copied to its other mappings.
 type mapping struct {
 	file    *openFile
-	owner   *Process
-	address int64  // in the owner's address space
-	offset  int64  // in the file
-	memory  []byte // whole pages
+	owner   *Process // nil if pages is set
+	address int64    // in the owner's address space
+	offset  int64    // in the file
+	memory  []byte   // whole pages
 	// claimed is the length that the program asked for, if that is more than the process has room for. The rest lies beyond the end of
 	// the file, where Linux allows no access either. It is 0 for other mappings.
 	claimed int64
@@ -38,6 +38,10 @@ type mapping struct {
 	shared   bool
 	writable bool    // now or earlier
 	clean    []*page // of a shared, writable mapping: the file's pages as it last saw them; nil stands for zeros
+
+	// pages, if set, is the memory. It has the whole file, for so many MappedFiles.
+	pages Pages
+	users int
 
 	failed bool // the file's last sync failed, so the disk may take back what it shows
 }
@@ -143,6 +147,9 @@ func (s *fileMappings) maybeWriteBack() {
 		s.wroteBack = s.machine.Elapsed()
 	}
 	for _, m := range s.mappings {
+		if m.pages != nil && m.file.Mount.Kind != vfs.Disk {
+			continue // all maps see the stores, and no crash can keep them
+		}
 		isAlias := func(other *mapping) bool { return other != m && other.file.Node == m.file.Node }
 		if due || m.clean != nil && m.file.Size() <= small && slices.ContainsFunc(s.mappings, isAlias) {
 			s.writeBackMapping(m, vfs.WholeFile)
@@ -156,6 +163,16 @@ func (s *fileMappings) writeBackMapping(m *mapping, e volume.Extent) {
 	if m.clean == nil {
 		return
 	}
+	if m.pages == nil {
+		s.writeBackRange(m, e)
+		return
+	}
+	for _, touched := range intersect(m.pages.Touched(), e) { // reading a hole would make the host allocate it
+		s.writeBackRange(m, touched)
+	}
+}
+
+func (s *fileMappings) writeBackRange(m *mapping, e volume.Extent) {
 	_, size := m.overlap(volume.Extent{End: m.file.Size()})
 	from, to := m.overlap(e)
 	for at := roundDown(from); at < min(to, size); at += linux.PageSize {
@@ -215,6 +232,7 @@ func (s *fileMappings) showWrite(n *vfs.Node, data []byte, off int64) {
 		if m.file.Node != n {
 			continue
 		}
+		m.fitFile()
 		s.checkRoom(m)
 		s.machine.current.maybeDie()
 		if from, to := m.overlap(volume.Extent{Off: off, End: off + int64(len(data))}); from < to && m.followsFile() {
@@ -228,6 +246,7 @@ func (s *fileMappings) showWrite(n *vfs.Node, data []byte, off int64) {
 func (s *fileMappings) showZeros(n *vfs.Node, e volume.Extent) {
 	for _, m := range s.mappings {
 		if m.file.Node == n {
+			m.fitFile()
 			s.checkRoom(m)
 			s.machine.current.maybeDie()
 			from, to := m.overlap(e)
@@ -258,9 +277,7 @@ func (m *mapping) needed() int64 {
 }
 
 func (s *fileMappings) reportShortMapping() {
-	if report := s.machine.config.Unsupported; report != nil {
-		report("mmap(file larger than memory)")
-	}
+	s.machine.ReportUnsupported("mmap(file larger than memory)")
 }
 
 // noteSyncResult takes the outcome of a sync of a file, or of all if n is nil.

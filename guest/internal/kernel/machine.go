@@ -35,7 +35,8 @@ type Machine struct {
 	fs     *fileSystem
 	net    *network
 
-	speed speed
+	scheduler Scheduler // may be nil
+	speed     speed
 	// clock is the time of Elapsed up to which the CPU is occupied. All processes share it, so none sees time go backward.
 	clock  time.Duration
 	busy   time.Duration // CPU time since the machine last had nothing to do
@@ -71,9 +72,18 @@ func Boot(p *sim.Proc, c Config) *Machine {
 // Never is a time of Elapsed that is not reached.
 const Never = time.Duration(1<<63 - 1)
 
-// waitForEvent lets time pass until a message has arrived or a timer is due, at most until a time of Elapsed. Packets that the
-// network owes, such as acknowledgements, leave first: a program that has answered meanwhile has sent them along.
+// waitForEvent returns once anything may have changed, at the latest at a time of Elapsed.
 func (m *Machine) waitForEvent(until time.Duration) {
+	if m.scheduler != nil {
+		m.runSchedulerOrWait(until)
+		return
+	}
+	m.receiveEvents(until)
+}
+
+// receiveEvents lets time pass until a message has arrived or a timer is due, at most until a time of Elapsed. Packets that the
+// network owes, such as acknowledgements, leave first: a program that has answered meanwhile has sent them along.
+func (m *Machine) receiveEvents(until time.Duration) {
 	due, waits := m.net.due()
 	if waits && due <= m.Elapsed() {
 		m.net.tick()

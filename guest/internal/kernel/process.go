@@ -32,6 +32,10 @@ type Exec struct {
 	Devices map[string]func() io.Writer
 	// CallSite returns the file and line of the system call in progress, or "". It may be nil.
 	CallSite func() string
+	// Tasks is set by a back end that loads the executable from the machine's files, and delivers signals itself.
+	Tasks Tasks
+	// Sidecar starts the process beside the main one. Signals from outside do not reach it.
+	Sidecar bool
 }
 
 // Process is an address space with its descriptors, working directory and limits. Its threads make the system calls.
@@ -49,6 +53,7 @@ type Process struct {
 	firstFree   int          // no lower descriptor is free
 	cwd         *vfs.Node    // a directory, which may have been removed
 	umask       uint32
+	credentials Credentials
 	limits      [resources]limit
 	signals     signalState
 	settings    settings
@@ -75,7 +80,7 @@ const (
 	defaultUmask = 0o022
 )
 
-// Start creates the machine's main process. The previous one must be closed.
+// Start creates a process without a parent. Unless it is a sidecar, the previous main process must be closed.
 func (m *Machine) Start(e Exec) *Process {
 	if len(m.processes) == 0 { // no process is left that has seen the clock's lead
 		m.clock = m.Elapsed()
@@ -84,9 +89,11 @@ func (m *Machine) Start(e Exec) *Process {
 	}
 	p := m.addProcess(&program{started: m.Monotonic()}, e)
 	m.current = p
-	m.main = p
-	m.signalled = false
-	clear(m.heard)
+	if !e.Sidecar {
+		m.main = p
+		m.signalled = false
+		clear(m.heard)
+	}
 	for _, stream := range []file{newInputStream(e.Stdin), newOutputStream(e.Stdout), newOutputStream(e.Stderr)} {
 		_, _ = p.install(stream, false) // the table is empty
 	}
@@ -121,6 +128,7 @@ func (p *Process) Fork(memory Memory) *Process {
 	child := p.addProcess(p.program, e)
 	child.executable = p.executable
 	child.cwd = p.cwd
+	child.credentials = p.credentials
 	child.umask = p.umask
 	child.limits = p.limits
 	child.settings = p.settings

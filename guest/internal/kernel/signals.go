@@ -49,6 +49,8 @@ type signalState struct {
 func (p *Process) queueSignal(number int) {
 	switch s := &p.signals; {
 	case number <= 0 || number >= signalCount:
+	case p.exec.Tasks != nil && number != sigKill:
+		p.exec.Tasks.Signal(number)
 	case s.actions[number] > actionIgnore:
 		s.pending = append(s.pending, number)
 	case s.actions[number] == actionDefault && p.program.fatal == 0 && slices.Contains(fatalSignals, number):

@@ -23,16 +23,20 @@ func (p *Process) NewThread(memory Memory) *Thread { return &Thread{process: p, 
 
 // Syscall performs a system call. The result is a negated errno on failure. If the call blocks, Resume or Interrupt has the result.
 func (t *Thread) Syscall(number uint64, args *[6]uint64) (result int64, blocked bool) {
+	h := failAsUnknown
+	if number < linux.Calls && dispatch[number] != nil {
+		h = dispatch[number]
+	}
+	return t.beginCall(h, number, args)
+}
+
+func (t *Thread) beginCall(h handler, number uint64, args *[6]uint64) (result int64, blocked bool) {
 	p := t.process
 	p.current = p
 	p.maybeDie() // KillAtEvent takes effect here
 	p.enforceFileLimits()
 	t.call = call{Process: p, memory: t.memory, number: number, args: *args}
 	p.charge(CallCost)
-	h := failAsUnknown
-	if number < linux.Calls && dispatch[number] != nil {
-		h = dispatch[number]
-	}
 	result, blocked = t.call.runHandler(h)
 	if blocked {
 		p.blocked = append(p.blocked, t)

@@ -57,8 +57,8 @@ func withTimer(h func(*call, *timerFile) (int64, error)) handler {
 func setTimer(c *call, t *timerFile) (int64, error) {
 	const absolute, cancelOnSet = 1, 2
 	setting := c.bytes(2, timerSettingSize)
-	interval, intervalErr := decodeDuration(setting, time.Nanosecond)
-	delay, delayErr := decodeDuration(setting[linux.TimespecSize:], time.Nanosecond)
+	interval, intervalErr := DecodeDuration(setting, time.Nanosecond)
+	delay, delayErr := DecodeDuration(setting[linux.TimespecSize:], time.Nanosecond)
 	if intervalErr != nil || delayErr != nil || c.int32(1)&^(absolute|cancelOnSet) != 0 {
 		return 0, linux.EINVAL
 	}
@@ -69,7 +69,7 @@ func setTimer(c *call, t *timerFile) (int64, error) {
 	case delay == 0 || delay == Never:
 		t.expiry = Never
 	case c.int32(1)&absolute != 0:
-		now, _ := c.readClock(t.clock) // createTimer has checked it
+		now, _ := c.ReadClock(t.clock) // createTimer has checked it
 		t.expiry = c.Monotonic() + delay - time.Duration(now)
 	default:
 		t.expiry = c.Monotonic() + delay

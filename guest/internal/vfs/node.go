@@ -23,8 +23,9 @@ type Node struct {
 	// Jump, if set, is where a symbolic link leads, whatever its target says, as in /proc/self/fd.
 	Jump *Node
 
-	file volume.File // nil while only the host provides it
-	text string      // the content until then
+	file     volume.File // nil while only the host provides it
+	text     string      // the content until then
+	hostPath string      // of that content; may be empty
 
 	links  int   // its names
 	parent *Node // with name, its latest place; nil for the root
@@ -199,6 +200,14 @@ func (n *Node) NoteAccess() {
 	if n.Accessed <= max(n.Modified, n.Changed) {
 		n.Accessed = n.now()
 	}
+}
+
+// HostPath returns the file of the host that has the content of a provided file, or "".
+func (n *Node) HostPath() string {
+	if !n.IsProvided() {
+		return ""
+	}
+	return n.hostPath
 }
 
 // IsProvided reports whether the host provides the file, and the program has not changed it.
