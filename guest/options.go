@@ -79,6 +79,9 @@ type Console interface {
 // Started is the fact that a program was started.
 type Started struct{ Program string }
 
+// StartedProgram returns Program. Recordings recognize the fact by this method.
+func (s Started) StartedProgram() string { return s.Program }
+
 // Ended is the fact that a program has ended by itself, or because of a signal.
 type Ended struct {
 	Code int
@@ -88,3 +91,9 @@ type Ended struct {
 	// Such a program is not started again.
 	Exhausted string
 }
+
+// ExitStatus returns Code and Why. Recordings recognize the fact by this method.
+func (e Ended) ExitStatus() (code int, why string) { return e.Code, e.Why }
+
+// IsEndless reports whether the program was killed in an endless computation.
+func (e Ended) IsEndless() bool { return e.Exhausted == "calls" }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -91,8 +92,8 @@ func (s *Scenario) recordRun(p nemesis.Plan, o Options, w io.Writer, h *hashing)
 	if err != nil {
 		return nil, err
 	}
-	rec, err := trace.NewRecorder(w, trace.Header{
-		Seed: p.Seed, Scenario: s.Name, Plan: plan, Names: s.nodeNames(p), Words: s.Words, Build: trace.ThisBuild(),
+	rec, err := event.NewRecorder(w, trace.Header{
+		Seed: p.Seed, Scenario: s.Name, Plan: plan, Names: s.NodeNames(p), Words: s.Words, Build: trace.ThisBuild(),
 	})
 	if err != nil {
 		return nil, err
@@ -339,8 +340,8 @@ func lastCausalSteps(file *trace.Reader, step uint64, n int) ([]trace.Step, erro
 	}
 	h := file.Header()
 	background := h.Background()
-	var steps []trace.Step
-	for s, err := range file.Window(0, step) {
+	var steps []event.Event
+	for s, err := range event.Window(file, 0, step) {
 		if err != nil {
 			return nil, err
 		}
@@ -357,22 +358,26 @@ func lastCausalSteps(file *trace.Reader, step uint64, n int) ([]trace.Step, erro
 		if len(last) == n {
 			break
 		}
-		if s.N != step && !told[s.N] && background(&s) {
+		if s.N != step && !told[s.N] && background(&s.Step) {
 			continue
 		}
 		if s.Kind == sim.KindFact {
 			told[s.Cause] = true
 		}
-		s.Logs = slices.DeleteFunc(s.Logs, isRoutineFileEvent)
-		last = append(last, s)
+		s.Logs = omitRoutineFileEvents(&s)
+		last = append(last, s.Step)
 	}
 	slices.Reverse(last)
 	return last, nil
 }
 
-func isRoutineFileEvent(l trace.Log) bool {
-	_, trouble := fileop.ParseTrouble(l.Text)
-	return l.Disk && !trouble
+func omitRoutineFileEvents(e *event.Event) (logs []trace.Log) {
+	for i, file := range e.Files {
+		if file == nil || file.IsTrouble() {
+			logs = append(logs, e.Logs[i])
+		}
+	}
+	return logs
 }
 
 // A failure lists the latestFaults before the violation. It adds earlier ones that overlap the violation, up to mostFaults in all.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -87,7 +88,7 @@ type meanwhile struct {
 	says    []rule
 	instant []string // names of faults that are over at once
 	now     checkers.Moment
-	armed   []trace.Fault   // faults that wait for a sync or an effect of their node
+	armed   []*event.Fault  // faults that wait for a sync or an effect of their node
 	direct  checkers.Moment // of the latest fault that does not wait
 	open    []begun
 	marks   []checkers.Mark
@@ -120,10 +121,10 @@ func collectMarks(t *trace.Reader, p *nemesis.Plan) ([]checkers.Mark, error) {
 	}
 	for _, e := range p.Faults {
 		if nemesis.Instant(e.Fault) {
-			m.instant = append(m.instant, trace.ParseFault(e.Fault.String()).Kind)
+			m.instant = append(m.instant, event.NewFault(e.Fault, &m.header).Kind)
 		}
 	}
-	for s, err := range t.All() {
+	for s, err := range event.Read(t) {
 		if err != nil {
 			return nil, err
 		}
@@ -139,21 +140,21 @@ func collectMarks(t *trace.Reader, p *nemesis.Plan) ([]checkers.Mark, error) {
 	return m.marks, nil
 }
 
-func (m *meanwhile) handleStep(s *trace.Step) {
+func (m *meanwhile) handleStep(s *event.Event) {
 	m.now = checkers.Moment{Step: s.N, At: s.At}
 	node := m.header.Name(s.Node)
 	switch s.Kind {
 	case sim.KindFault:
-		m.handleFault(trace.ParseFault(s.Text))
+		m.handleFault(s.Fault)
 	case sim.KindCrash:
-		m.triggerArmedFaults(node, false)
+		m.triggerArmedFaults(s.Node, false)
 		m.endMark(node + " is paused")
 		m.endMark(node + " leads")
 		m.beginMark(nodeRow, downColour, node+" is down", node+" is down", s.Text)
 	case sim.KindBoot:
 		m.endMark(node + " is down")
 	case sim.KindPause:
-		m.triggerArmedFaults(node, true)
+		m.triggerArmedFaults(s.Node, true)
 		m.beginMark(nodeRow, pausedColour, node+" is paused", node+" is paused", s.Text)
 	case sim.KindResume:
 		m.endMark(node + " is paused")
@@ -171,40 +172,45 @@ func (m *meanwhile) handleStep(s *trace.Step) {
 }
 
 // handleFault begins and ends faults; those without effect are left out.
-func (m *meanwhile) handleFault(f trace.Fault) {
+func (m *meanwhile) handleFault(f *event.Fault) {
 	switch {
 	case f.Healed:
-		i := slices.IndexFunc(m.armed, func(armed trace.Fault) bool { return armed.Text == f.Text })
-		if i >= 0 && !slices.ContainsFunc(m.open, func(b begun) bool { return b.name == f.Text }) {
+		i := slices.IndexFunc(m.armed, func(armed *event.Fault) bool { return armed.Label == f.Label })
+		if i >= 0 && !slices.ContainsFunc(m.open, func(b begun) bool { return b.name == f.Label }) {
 			m.armed = slices.Delete(m.armed, i, i+1)
 		}
-		m.endMark(f.Text)
+		m.endMark(f.Label)
 	case f.Moot:
-	case f.Armed != "":
+	case f.Armed:
 		m.armed = append(m.armed, f)
 	default:
 		m.direct = m.now
-		m.beginMark(faultRow, faultColour, f.Text, f.WithTrigger(), f.WithTrigger())
+		m.beginFault(f)
 		if slices.Contains(m.instant, f.Kind) {
-			m.endMark(f.Text)
+			m.endMark(f.Label)
 		}
 	}
 }
 
-// nodeName tells the name of a node from a role.
-var nodeName = regexp.MustCompile(`^[a-z]\d+$`)
+func (m *meanwhile) beginFault(f *event.Fault) {
+	text := f.Label
+	if f.Trigger != "" {
+		text += " (" + f.Trigger + ")"
+	}
+	m.beginMark(faultRow, faultColour, f.Label, text, text)
+}
 
 // triggerArmedFaults begins the armed faults that a crash or a pause of a node carries out.
-func (m *meanwhile) triggerArmedFaults(node string, pause bool) {
-	m.armed = slices.DeleteFunc(m.armed, func(f trace.Fault) bool {
-		if f.Armed != node && nodeName.MatchString(f.Armed) || pause != (f.Kind == "Pause") {
+func (m *meanwhile) triggerArmedFaults(node sim.NodeID, pause bool) {
+	m.armed = slices.DeleteFunc(m.armed, func(f *event.Fault) bool {
+		if !f.MayHit(node) || pause != (f.Kind == event.Pause) {
 			return false
 		}
 		// Another fault may get there first. The disk is damaged all the same, by whichever crash comes next.
-		if m.direct.Step+1 == m.now.Step && m.direct.At == m.now.At && nemesis.TellingOf(f.Text) != nemesis.TellDamage {
+		if m.direct.Step+1 == m.now.Step && m.direct.At == m.now.At && f.Telling() != nemesis.TellDamage {
 			return false
 		}
-		m.beginMark(faultRow, faultColour, f.Text, f.WithTrigger(), f.WithTrigger())
+		m.beginFault(f)
 		return true
 	})
 }

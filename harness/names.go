@@ -28,8 +28,8 @@ func (s *Scenario) ownNames(p nemesis.Plan) map[sim.NodeID]string {
 	return s.Names(p)
 }
 
-// nodeNames returns the names of all nodes that are not called n1, n2, …: the clients, and those in s.Names.
-func (s *Scenario) nodeNames(p nemesis.Plan) map[sim.NodeID]string {
+// NodeNames returns the names of all nodes that are not called n1, n2, …: the clients, and those in s.Names.
+func (s *Scenario) NodeNames(p nemesis.Plan) map[sim.NodeID]string {
 	all := clientNames(p)
 	maps.Copy(all, s.ownNames(p))
 	return all

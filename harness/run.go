@@ -78,6 +78,7 @@ type Result struct {
 	Detail   string
 	Symptom  string     // tells failures of one property apart: an anomaly kind, a panic site, an error line; may be empty
 	Stack    string     // of a panic
+	Endless  bool       // see Diagnosis
 	Step     uint64     // of the violation; 0 if there is none, or it was found when the run was over
 	At       clock.Time // of that step
 	Node     sim.NodeID // of that step

@@ -16,6 +16,7 @@ type Diagnosis struct {
 	// run of one bug, such as times, values or node names: a sweep reports one finding per symptom, and shrinking preserves it.
 	Symptom string
 	Stack   string // of a program that panicked
+	Endless bool   // a program was killed in an endless computation
 }
 
 // Diagnose attaches a diagnosis to the violation that the caller is about to report. It has no effect after the first violation.
@@ -57,6 +58,7 @@ func (r *Run) fillSymptom(res *Result, checked checkers.Result) {
 		res.Symptom = withoutNumbers(Printable(res.Detail)) + " in " + panicSite(res.Stack)
 	case r.diagnosis != Diagnosis{}:
 		res.Symptom, res.Stack = Printable(r.diagnosis.Symptom), Printable(r.diagnosis.Stack)
+		res.Endless = r.diagnosis.Endless
 	case res.Property == checked.Property && checked.Anomaly != "not linearizable": // which only repeats the property
 		res.Symptom = checked.Anomaly
 	}

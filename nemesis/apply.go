@@ -25,7 +25,6 @@ type Moot struct {
 	Why string
 }
 
-// String is part of the trace format, as is that of Moot: trace.ParseFault reads both.
 func (h Healed) String() string { return "Healed " + h.Fault.String() }
 
 func (m Moot) String() string { return m.Of.String() + " is moot: " + m.Why }

@@ -92,13 +92,18 @@ type triggered struct {
 	Node  sim.NodeID
 }
 
-// String is part of the trace format: see trace.ParseFault.
 func (t triggered) String() string {
+	fault, trigger := t.Triggered()
+	return fmt.Sprintf("%s (%s)", fault, trigger)
+}
+
+// Triggered gives recordings the fault apart from the description of its trigger.
+func (t triggered) Triggered() (Fault, string) {
 	event := t.On.Event
 	if runes := []rune(event); len(runes) > maxEventText {
 		event = string(runes[:maxEventText]) + "…"
 	}
-	return fmt.Sprintf("%s (%s %s on %s)", t.Fault, t.On.describeDelay(), quoteEvent(event), t.Node)
+	return t.Fault, fmt.Sprintf("%s %s on %s", t.On.describeDelay(), quoteEvent(event), t.Node)
 }
 
 // maxEventText keeps a long log line from filling a story.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
-	"github.com/seedbed-sim/seedbed/trace"
 )
 
 // mostActions is how many upgrades and actions of operators a story tells, outcomes included.
@@ -15,8 +14,7 @@ const mostActions = 8
 func (s *story) tellActions() {
 	told := 0
 	for _, t := range slices.Backward(s.steps) {
-		if t.Kind == sim.KindFault && t.N < s.end && told < mostActions &&
-			nemesis.TellingOf(t.Text) == nemesis.TellAction && !trace.ParseFault(t.Text).Moot {
+		if t.Kind == sim.KindFault && t.N < s.end && told < mostActions && t.fault.Telling() == nemesis.TellAction && !t.fault.Moot {
 			t.told = true
 			told++
 		}

@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/sim"
-	"github.com/seedbed-sim/seedbed/trace"
 )
 
 const (
@@ -30,7 +29,7 @@ type failedFile struct {
 }
 
 // readFileEvents follows read, which has kept the step if it is a crash.
-func (s *story) readFileEvents(step *trace.Step) {
+func (s *story) readFileEvents(step *event.Event) {
 	d := &s.disk
 	if step.Kind == sim.KindCrash {
 		if d.latest == nil {
@@ -38,14 +37,13 @@ func (s *story) readFileEvents(step *trace.Step) {
 		}
 		d.latest[step.Node] = s.steps[len(s.steps)-1]
 	}
-	for _, l := range step.Logs {
+	for i, l := range step.Logs {
 		if !l.Disk || step.N > s.end {
 			continue
 		}
-		e, ok := fileop.ParseTrouble(l.Text)
+		e := step.Files[i]
 		crash, file := d.latest[l.Node], failedFile{l.Node, e.Path}
 		switch {
-		case !ok:
 		case e.Lost && crash != nil:
 			if d.losses[crash] == nil {
 				d.crashes = append(d.crashes, crash)

@@ -116,11 +116,11 @@ func write(w io.Writer, title string, about any, traces ...[]byte) error {
 	io.WriteString(w, body)
 	fmt.Fprintf(w, "<script type=\"application/json\" id=\"about\">%s</script>\n", text)
 	for _, file := range traces {
-		steps, traffic, err := splitTraffic(file)
+		steps, traffic, events, err := splitTrace(file)
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(writeData(w, "trace", steps), writeData(w, "traffic", traffic)); err != nil {
+		if err := errors.Join(writeData(w, "trace", steps), writeData(w, "traffic", traffic), writeData(w, "events", events)); err != nil {
 			return err
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // Handler serves a page at "/", its trace, of size bytes, by ranges at "/trace", and at "/story" the story, which is made
 // once somebody asks for it, since that takes long where a run is long. At "/value?of=4711" is where a value comes from, as Trail
-// tells it, and at "/traffic" are the messages of real programs. Nothing else is there.
+// tells it, and at "/traffic" and "/events" are the messages and events of real programs. Nothing else is there.
 //
 // It answers only to requests for the host it listens at, and to none that another page has made: so no name that leads here, and
 // no page that is open beside this one, gets at the trace.
@@ -40,7 +40,8 @@ func Handler(file io.ReaderAt, size int64, about About, host string) (http.Handl
 		text, err := story()
 		writeJSON(w, text, err)
 	})
-	mux.HandleFunc("GET /traffic", serveTraffic(file, size))
+	mux.HandleFunc("GET /traffic", servePart(file, size, encodeTraffic))
+	mux.HandleFunc("GET /events", servePart(file, size, encodeEvents))
 	mux.HandleFunc("GET /value", func(w http.ResponseWriter, r *http.Request) {
 		text, err := traceJSON(file, size, func(t *trace.Reader) (v Value, err error) {
 			v.Value = r.URL.Query().Get("of")

@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
-	"github.com/seedbed-sim/seedbed/trace"
 )
 
 // A plan with no more faults and operations than this is taken for a shrunk one, in which each is needed for the violation. Plans
@@ -76,7 +75,7 @@ func (s *story) includeAllFaults() {
 		case sim.KindCrash, sim.KindPause:
 			t.told, t.left = true, false
 		case sim.KindFault:
-			if f := trace.ParseFault(t.Text); !f.Healed && !s.isToldByOutage(i, f) {
+			if !t.fault.Healed && !s.isToldByOutage(i, t.fault) {
 				t.told, t.left = true, false
 			}
 		}
@@ -84,15 +83,15 @@ func (s *story) includeAllFaults() {
 }
 
 // isToldByOutage reports whether the sentence of a crash or a pause says all about the fault in s.steps[i].
-func (s *story) isToldByOutage(i int, f trace.Fault) bool {
+func (s *story) isToldByOutage(i int, f *event.Fault) bool {
 	t, later := s.steps[i], s.steps[i+1:]
-	switch how := nemesis.TellingOf(f.Text); {
+	switch how := f.Telling(); {
 	case f.Moot:
 	case how == nemesis.TellDamage:
 		return slices.ContainsFunc(later, func(c *telling) bool {
-			return c.N <= s.end && c.Kind == sim.KindCrash && strings.HasPrefix(c.say, "crashes ("+f.Text+")")
+			return c.N <= s.end && c.damage != nil && c.damage.Label == f.Label
 		})
-	case how == nemesis.TellSteps && f.Armed == "" && (f.Kind == "Crash" || f.Kind == "Pause"):
+	case how == nemesis.TellSteps && !f.Armed && (f.Kind == event.Crash || f.Kind == event.Pause):
 		return len(later) > 0 && later[0].At == t.At && (later[0].Kind == sim.KindCrash || later[0].Kind == sim.KindPause)
 	}
 	return false
@@ -107,19 +106,19 @@ func (s *story) describeTrigger(outage *telling) string {
 	if last.Kind != sim.KindFault || last.N+1 != outage.N || last.At != outage.At {
 		return ""
 	}
-	f := trace.ParseFault(last.Text)
-	if f.Trigger == "" || !slices.Contains(f.Args, s.name(outage.Node)) {
+	f := last.fault
+	if f.Trigger == "" || !slices.Contains(f.Nodes, outage.Node) {
 		return ""
 	}
-	return " " + strings.Trim(f.Trigger, "()")
+	return " " + f.Trigger
 }
 
 // describeFault is the predicate of a fault's own sentence.
 func describeFault(t *telling) string {
 	switch {
-	case trace.ParseFault(t.Text).Moot:
+	case t.fault.Moot:
 		return "and has no effect."
-	case t.ended == nil && nemesis.TellingOf(t.Text) == nemesis.TellSteps:
+	case t.ended == nil && t.fault.Telling() == nemesis.TellSteps:
 		return "is injected."
 	case t.ended == nil:
 		return "is active from now on."

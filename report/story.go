@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -43,22 +44,30 @@ const mostRead = 5_000_000
 // Story tells how a run came to its violation: the steps of its causal past, and of the nodes that it names, that are about
 // what it is about, in the words of the trace; with the crashes, faults and lost messages of those who have a part in it.
 // It is empty for a run without a violation. Of a very long run it is that of its last steps.
-func Story(t *trace.Reader) ([]Sentence, error) { return storyOf(t, mostRead) }
+func Story(t *trace.Reader) ([]Sentence, error) {
+	story, _, err := StoryAndReason(t)
+	return story, err
+}
+
+// StoryAndReason is Story, and also returns the summary of the violation's detail with which the last sentence ends.
+func StoryAndReason(t *trace.Reader) (story []Sentence, reason string, err error) {
+	return storyOf(t, mostRead)
+}
 
 // storyOf is a story of so many steps at most.
-func storyOf(t *trace.Reader, most uint64) ([]Sentence, error) {
+func storyOf(t *trace.Reader, most uint64) ([]Sentence, string, error) {
 	h := t.Header()
 	if !h.Violated() {
-		return nil, nil
+		return nil, "", nil
 	}
 	s := newStory(h)
 	s.headline, s.proof = s.reason()
 	if err := s.startTrails(t); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	skipped, err := s.readAll(t, most)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	s.findSubjects()
 	if !slices.ContainsFunc(s.steps, func(t *telling) bool { return t.told && t.Kind == sim.KindFact && t.marked }) {
@@ -77,7 +86,7 @@ func storyOf(t *trace.Reader, most uint64) ([]Sentence, error) {
 	list := slices.Concat(skipped, s.insertFileEvents(s.sentences()), s.repeated(), s.unheard(), s.waits())
 	promises, err := s.describeDoubleVote(t)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	list = slices.Concat(list, s.describeLostRecords(), promises)
 	for _, tr := range s.evidence() {
@@ -87,13 +96,14 @@ func storyOf(t *trace.Reader, most uint64) ([]Sentence, error) {
 			}
 		}
 	}
-	return append(list, s.violation()), nil
+	reason := s.summarizeDetail()
+	return append(list, s.violation(reason)), reason, nil
 }
 
 func newStory(h trace.Header) *story {
 	return &story{
 		header: h, words: compile(h.Words), logs: newLogs(h.Words), end: cmp.Or(h.Step, math.MaxUint64),
-		inputs: map[sim.NodeID]trace.Step{}, heard: map[sim.NodeID]trace.Step{}, open: map[string][]*telling{}, harms: map[string]string{},
+		inputs: map[sim.NodeID]trace.Step{}, heard: map[sim.NodeID]trace.Step{}, open: map[string][]*telling{}, harms: map[sim.NodeID]*event.Fault{},
 		asked: map[sim.NodeID]trace.Step{}, said: map[sim.NodeID]*telling{}, silent: map[sim.NodeID]*telling{},
 		clients: map[sim.NodeID]bool{}, involved: map[sim.NodeID]bool{}, subjects: map[string]bool{}, named: map[string]bool{}, central: map[sim.NodeID]bool{},
 	}
@@ -110,13 +120,13 @@ func (s *story) readAll(t *trace.Reader, most uint64) (skipped []Sentence, err e
 		first = last - most + 1
 		skipped = []Sentence{{Text: fmt.Sprintf("Events before step %d are omitted.", first)}}
 	}
-	for step, err := range t.Window(first, last) {
+	for step, err := range event.Window(t, first, last) {
 		if err != nil {
 			return nil, err
 		}
-		s.read(&step)
+		s.read(&step.Step, step.Fault)
 		s.readFileEvents(&step)
-		s.addLogAndStateSteps(&step)
+		s.addLogAndStateSteps(&step.Step)
 	}
 	s.causal, s.servers = &sim.Causal{}, &sim.Causal{}
 	return skipped, t.SkimWindow(first, last, func(step *sim.Step) {
@@ -148,14 +158,14 @@ type story struct {
 	disk     diskEvents
 
 	// While steps are read:
-	inputs map[sim.NodeID]trace.Step // what came last to a node
-	heard  map[sim.NodeID]trace.Step // likewise, of messages
-	open   map[string][]*telling     // what has not ended: operations, outages, faults
-	harms  map[string]string         // by node: the fault in force that takes from its disk what a crash may take
-	asked  map[sim.NodeID]trace.Step // by client: what of it came last to a server, or was lost
-	said   map[sim.NodeID]*telling   // what a node has said last
-	astray []trace.Step              // messages that were lost on the way, or late
-	silent map[sim.NodeID]*telling   // by node: its last boot, while it has said nothing since
+	inputs map[sim.NodeID]trace.Step   // what came last to a node
+	heard  map[sim.NodeID]trace.Step   // likewise, of messages
+	open   map[string][]*telling       // what has not ended: operations, outages, faults
+	harms  map[sim.NodeID]*event.Fault // by node: the fault in force that takes from its disk what a crash may take
+	asked  map[sim.NodeID]trace.Step   // by client: what of it came last to a server, or was lost
+	said   map[sim.NodeID]*telling     // what a node has said last
+	astray []trace.Step                // messages that were lost on the way, or late
+	silent map[sim.NodeID]*telling     // by node: its last boot, while it has said nothing since
 
 	brought   trace.Step // the delivery whose handler violates; its N is 0 for none
 	witnesses []*telling // operations that show the violation, in order of invocation
@@ -172,26 +182,28 @@ type telling struct {
 	trace.Step
 	say          string // the rest of its sentence
 	about, leads []string
-	stative      bool        // its saying describes a state ("is elected") and not an action
-	role         bool        // it is a fact that gives its node a role
-	named        bool        // it is a fact that has in it what the violation names
-	input        *trace.Step // the delivery that it came of; nil for none
-	ended        *telling    // of an operation, an outage, a fault: what ends it; nil for nothing
-	answer       *trace.Step // of the end of an operation: what its client heard last, if that was after it began
-	first        *telling    // of a boot: the fact that it came to first; nil for none with words
-	told, left   bool        // left: it would be told, but the story is long
-	again        bool        // its node has said that before
-	repeated     bool        // of a message: its sender has sent it before
-	marked       bool        // it names a value of a trail
-	quoted       bool        // it is a fact without words: only a value leads there
-	kept         bool        // it is what a node logged or kept, and no fact
-	depth        int         // how far what it is about is from the violation
+	fault        *event.Fault // of a step of that kind
+	damage       *event.Fault // of a crash: the fault that damages its disk; nil for none
+	stative      bool         // its saying describes a state ("is elected") and not an action
+	role         bool         // it is a fact that gives its node a role
+	named        bool         // it is a fact that has in it what the violation names
+	input        *trace.Step  // the delivery that it came of; nil for none
+	ended        *telling     // of an operation, an outage, a fault: what ends it; nil for nothing
+	answer       *trace.Step  // of the end of an operation: what its client heard last, if that was after it began
+	first        *telling     // of a boot: the fact that it came to first; nil for none with words
+	told, left   bool         // left: it would be told, but the story is long
+	again        bool         // its node has said that before
+	repeated     bool         // of a message: its sender has sent it before
+	marked       bool         // it names a value of a trail
+	quoted       bool         // it is a fact without words: only a value leads there
+	kept         bool         // it is what a node logged or kept, and no fact
+	depth        int          // how far what it is about is from the violation
 }
 
 // read takes in the next step.
-func (s *story) read(step *trace.Step) {
+func (s *story) read(step *trace.Step, fault *event.Fault) {
 	transportOnly := s.translatePacket(step)
-	t := &telling{Step: *step}
+	t := &telling{Step: *step, fault: fault}
 	node := fmt.Sprint(step.Node)
 	s.markValues(t)
 	if step.N == s.header.Step {
@@ -260,8 +272,9 @@ func (s *story) read(step *trace.Step) {
 		}
 	case sim.KindCrash:
 		t.say = "crashes"
-		if fault := s.harms[s.name(step.Node)]; fault != "" {
-			t.say += fmt.Sprintf(" (%s)", fault)
+		t.damage = s.harms[step.Node]
+		if t.damage != nil {
+			t.say += fmt.Sprintf(" (%s)", t.damage.Label)
 		}
 		t.say += s.describeTrigger(t)
 		s.ends("pause "+node, t)
@@ -303,19 +316,19 @@ func (s *story) begins(what string, t *telling) { s.open[what] = append(s.open[w
 
 // readFault records that a fault begins or ends, and whose disk it will damage at the next crash.
 func (s *story) readFault(t *telling) {
-	f := trace.ParseFault(t.Text)
+	f := t.fault
 	if f.Moot {
 		return
 	}
 	if f.Healed {
-		s.ends("fault "+f.Text, t)
+		s.ends("fault "+f.Label, t)
 	} else {
-		s.begins("fault "+f.Text, t)
+		s.begins("fault "+f.Label, t)
 	}
-	if len(f.Args) > 0 && nemesis.TellingOf(f.Text) == nemesis.TellDamage {
-		s.harms[f.Args[0]] = f.Text
+	if len(f.Nodes) > 0 && f.Telling() == nemesis.TellDamage {
+		s.harms[f.Nodes[0]] = f
 		if f.Healed {
-			delete(s.harms, f.Args[0])
+			delete(s.harms, f.Nodes[0])
 		}
 	}
 }

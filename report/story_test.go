@@ -444,13 +444,13 @@ func TestALongStoryIsOfLastSteps(t *testing.T) {
 	r := opened(t, failing(t))
 	whole, err := report.Story(r)
 	require.NoError(t, err)
-	same, err := report.StoryOf(r, r.Header().Step)
+	same, _, err := report.StoryOf(r, r.Header().Step)
 	require.NoError(t, err)
 	require.Equal(t, whole, same)
 
 	const most = 300
 	first := r.Header().Step - most + 1
-	part, err := report.StoryOf(r, most)
+	part, _, err := report.StoryOf(r, most)
 	require.NoError(t, err)
 	require.Equal(t, fmt.Sprintf("Events before step %d are omitted.", first), part[0].Text)
 	require.Equal(t, whole[len(whole)-1], part[len(part)-1])

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -51,7 +52,7 @@ func (s *story) circumstances() {
 		}
 		for _, t := range slices.Backward(s.steps) {
 			in := t.N < s.end && (t.N > begin || cuts && t.lasts(begin))
-			if t.Kind == sim.KindFault && in && s.struck(t.Text) && (nemesis.TellingOf(t.Text) == nemesis.TellCut) == cuts && (!followed || s.felt(t)) && faults < mostFaults {
+			if t.Kind == sim.KindFault && in && s.struck(t.fault) && (t.fault.Telling() == nemesis.TellCut) == cuts && (!followed || s.felt(t)) && faults < mostFaults {
 				t.told = true
 				faults++
 			}
@@ -61,7 +62,7 @@ func (s *story) circumstances() {
 		return
 	}
 	for _, t := range slices.Backward(s.steps) { // what came too late may be late of what is over
-		if t.Kind == sim.KindFault && t.N < begin && s.struck(t.Text) && nemesis.TellingOf(t.Text) == nemesis.TellCut && s.felt(t) {
+		if t.Kind == sim.KindFault && t.N < begin && s.struck(t.fault) && t.fault.Telling() == nemesis.TellCut && s.felt(t) {
 			t.told = true
 			return
 		}
@@ -114,14 +115,11 @@ func (p part) matters(outage *telling, begin uint64) bool {
 func (t *telling) lasts(step uint64) bool { return t.ended == nil || t.ended.N > step }
 
 // struck reports whether a fault has struck someone with a part in the story, without a step that says so.
-func (s *story) struck(fault string) bool {
-	f := trace.ParseFault(fault)
-	if how := nemesis.TellingOf(fault); f.Healed || f.Moot || how != nemesis.TellFault && how != nemesis.TellCut {
+func (s *story) struck(f *event.Fault) bool {
+	if how := f.Telling(); f.Healed || f.Moot || how != nemesis.TellFault && how != nemesis.TellCut {
 		return false
 	}
-	return slices.ContainsFunc(f.Args, func(word string) bool {
-		return word == "all" || slices.ContainsFunc(slices.Collect(maps.Keys(s.involved)), func(id sim.NodeID) bool { return s.name(id) == word })
-	})
+	return f.All || slices.ContainsFunc(f.Nodes, func(id sim.NodeID) bool { return s.involved[id] })
 }
 
 // felt reports whether a message was lost or late, between nodes with a part in the story, that was sent while a fault was in force.
@@ -170,19 +168,23 @@ func (s *story) sentences() []Sentence {
 }
 
 // violation is the last sentence.
-func (s *story) violation() Sentence {
-	headline := strings.TrimSuffix(s.excerpt(s.headline, mostReason), ".")
-	end := Sentence{Step: s.header.Step, At: s.at, Text: fmt.Sprintf("This violates %s: %s.", s.header.Property, headline)}
-	if end.Step == 0 {
-		end.Text = fmt.Sprintf("The completed run violates %s: %s.", s.header.Property, headline)
+func (s *story) violation(reason string) Sentence {
+	subject := "This"
+	if s.header.Step == 0 {
+		subject = "The completed run"
 	}
-	if s.proof != "" {
-		end.Text += " " + s.proof + "."
+	return Sentence{Step: s.header.Step, At: s.at, Text: fmt.Sprintf("%s violates %s: %s.", subject, s.header.Property, reason)}
+}
+
+// summarizeDetail returns the violation's headline with its proof, and without a final period.
+func (s *story) summarizeDetail() string {
+	text := strings.TrimSuffix(s.excerpt(s.headline, mostReason), ".")
+	for _, more := range []string{s.proof, describeDifference(s.headline)} {
+		if more != "" {
+			text += ". " + more
+		}
 	}
-	if where := describeDifference(s.headline); where != "" {
-		end.Text += " " + where + "."
-	}
-	return end
+	return text
 }
 
 const (
@@ -266,9 +268,9 @@ func (s *story) describeSteps(all []*telling) clause {
 	t := all[0]
 	c := clause{step: t.N, at: t.At, subject: s.name(t.actor()), predicate: s.predicate(all), stative: t.stative}
 	if t.Kind == sim.KindFault {
-		if nemesis.TellingOf(t.Text) == nemesis.TellAction {
+		if t.fault.Telling() == nemesis.TellAction {
 			c.subject, c.predicate = "", t.Text+"." // its outcome
-			if strings.HasSuffix(t.Text, "}") {
+			if f := t.fault; !f.Outcome && !f.Moot && f.Trigger == "" {
 				c.predicate = t.Text + " begins."
 			}
 			return c

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"io"
@@ -70,40 +71,43 @@ func encodeTraffic(t *trace.Reader) ([]byte, error) {
 		}
 		page.Messages = append(page.Messages, out)
 	}
+	return compressJSON(page)
+}
+
+func compressJSON[T any](value T) ([]byte, error) {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
-	if err := json.NewEncoder(w).Encode(page); err != nil {
+	if err := json.NewEncoder(w).Encode(value); err != nil {
 		return nil, err
 	}
-	err = w.Close()
+	err := w.Close()
 	return b.Bytes(), err
 }
 
-// splitTraffic divides a trace into the two parts that a page holds: the steps, and the messages in place of the packets. A
+// splitTrace divides a trace into the parts that a page holds: the steps, the messages in place of the packets, and the events. A
 // file that does not open is left for the page to report.
-func splitTraffic(file []byte) (steps, traffic []byte, err error) {
+func splitTrace(file []byte) (steps, traffic, events []byte, err error) {
 	t, err := trace.Open(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
-		return file, nil, nil
+		return file, nil, nil, nil
 	}
-	if traffic, err = encodeTraffic(t); err != nil {
-		return nil, nil, err
-	}
+	traffic, trafficErr := encodeTraffic(t)
+	events, eventsErr := encodeEvents(t)
 	steps, err = trace.StripPackets(file)
-	return steps, traffic, err
+	return steps, traffic, events, cmp.Or(trafficErr, eventsErr, err)
 }
 
-// serveTraffic answers with the result of encodeTraffic.
-func serveTraffic(file io.ReaderAt, size int64) http.HandlerFunc {
-	traffic := sync.OnceValues(func() ([]byte, error) {
+// servePart answers with a part of a page, which it encodes at the first request.
+func servePart(file io.ReaderAt, size int64, encode func(*trace.Reader) ([]byte, error)) http.HandlerFunc {
+	part := sync.OnceValues(func() ([]byte, error) {
 		t, err := trace.Open(file, size)
 		if err != nil {
 			return nil, err
 		}
-		return encodeTraffic(t)
+		return encode(t)
 	})
 	return func(w http.ResponseWriter, _ *http.Request) {
-		data, err := traffic()
+		data, err := part()
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return

@@ -5,20 +5,14 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// A step keeps maxFileEvents file events, and as many again that are failures or losses.
-const maxFileEvents = 128
-
 // ObserveFile adds a file operation of a real program, or its loss in a crash, to the last step. The engine calls it.
 func (r *Recorder) ObserveFile(id sim.NodeID, e fileop.Event) {
-	count := &r.fileEvents[0]
-	if e.Lost || e.Err != "" {
-		count = &r.fileEvents[1]
-	}
-	if *count++; *count > maxFileEvents {
+	left := r.fileEvents.Take(e)
+	if left < 0 {
 		return
 	}
 	text := "… more file events"
-	if *count < maxFileEvents {
+	if left > 0 {
 		text = e.String()
 	}
 	p := &r.diff.printer

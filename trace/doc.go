@@ -25,6 +25,9 @@
 // Between the last frame and the tail, the trace of real programs has blocks with their TCP and UDP packets. Only the tail refers to them,
 // so readers that know nothing of them read the file all the same.
 //
+// The same holds for attachments, which lie between the frames. They have the typed form of faults, exits, file events and the like, as
+// JSON lines, so that explanations do not depend on the wording of texts.
+//
 // A file event of a real program is stored as a log line whose node is complemented.
 //
 // A text is stored as a template, in which decimal numbers are blanks, and the numbers, each as the difference from the

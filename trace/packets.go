@@ -95,6 +95,6 @@ func StripPackets(file []byte) ([]byte, error) {
 	}
 	out := bytes.NewBuffer(slices.Clone(file[:end]))
 	w := &Writer{w: out, offset: end}
-	w.writeTail(tail{Outcome: t.header.Outcome, Frames: t.frames})
+	w.writeTail(tail{Outcome: t.header.Outcome, Frames: t.frames, Attachments: t.attachments})
 	return out.Bytes(), w.err
 }

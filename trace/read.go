@@ -24,7 +24,8 @@ type Reader struct {
 	header Header
 	frames []frameInfo
 
-	packets []int64 // the offsets of the blocks of packets
+	packets     []int64 // the offsets of the blocks of packets
+	attachments []int64 // likewise
 }
 
 // Open reads the header and the index of a trace of size bytes. It fails with ErrNotTrace, a *VersionError,
@@ -67,6 +68,7 @@ func Open(r io.ReaderAt, size int64) (*Reader, error) {
 		return nil, err
 	}
 	t.header.Outcome, t.frames, t.packets = last.Outcome, last.Frames, last.Packets
+	t.attachments = last.Attachments
 	t.header.Virtual = max(t.header.Virtual, t.header.End)
 	return t, t.check(int64(at))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -32,7 +33,7 @@ type Recorder struct {
 	lines int // of the last step
 
 	capture    capture
-	fileEvents [2]int // likewise: ordinary ones, and failures and losses
+	fileEvents fileop.Quota // likewise
 
 	batch   *batch        // that is being filled
 	spare   chan *batch   // empty ones
@@ -61,7 +62,7 @@ func (r *Recorder) Step(s *sim.Step) {
 	r.pass()
 	r.batch.step(s, r.payload(s))
 	r.capture.add(s)
-	r.lines, r.fileEvents = 0, [2]int{}
+	r.lines, r.fileEvents = 0, fileop.Quota{}
 }
 
 // pass has a full batch emptied, after those before it, while the run fills another one.

@@ -8,9 +8,9 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// A trace stores payloads as text, so these parts of the text belong to the file format: they cannot be reworded, and other packages do not
-// parse them. Package nemesis prints the fault markers, harness the verdict, and checkers the property; steptext_test.go checks each
-// against its parser. The HTML report has its own copy of two parsers, report/page/steptext.js, which a test compares with these.
+// These parts of a trace's text belong to the file format. Package harness prints the verdict, and checkers the property;
+// steptext_test.go checks each against its parser. The fault markers are those of traces without typed events. The HTML report has its
+// own copy of two parsers, report/page/steptext.js, which a test compares with these.
 const (
 	healedPrefix   = "Healed "     // precedes the fault that a step heals
 	mootSeparator  = " is moot: "  // precedes the reason why a step had no effect

@@ -26,7 +26,8 @@ type Writer struct {
 	buf    []byte
 	err    error
 
-	packets []int64 // the offsets of the blocks of packets
+	packets     []int64 // the offsets of the blocks of packets
+	attachments []int64 // likewise
 }
 
 // encoder compresses the blocks of all writers: its tables are large, and it may be shared.
@@ -136,7 +137,7 @@ func (t *Writer) log(node sim.NodeID, text []byte) {
 func (t *Writer) Close(o Outcome) error {
 	t.flush()
 	o.Steps, o.End = t.steps, t.frame.at
-	t.writeTail(tail{o, t.index, t.packets})
+	t.writeTail(tail{o, t.index, t.packets, t.attachments})
 	if t.err != nil {
 		return t.err
 	}
@@ -215,8 +216,9 @@ func blockSum(block []byte) uint32 {
 // tail ends a trace.
 type tail struct {
 	Outcome
-	Frames  []frameInfo `json:"frames"`
-	Packets []int64     `json:"packets,omitempty"` // the offsets of their blocks
+	Frames      []frameInfo `json:"frames"`
+	Packets     []int64     `json:"packets,omitempty"`     // the offsets of their blocks
+	Attachments []int64     `json:"attachments,omitempty"` // likewise
 }
 
 // frameInfo is a frame's entry in the index.

@@ -190,6 +190,7 @@ func (c *Cluster) watchEnds() {
 	running.Hold()
 	c.run.World.Watch(func(s *sim.Step) {
 		if end, ok := s.Payload.(guest.Ended); ok && int(s.Node) <= len(c.nodes) {
+			c.run.Diagnose(harness.Diagnosis{Endless: end.IsEndless()})
 			running.Check(false, func() string {
 				return fmt.Sprintf("%s exited with code %d; its last output: %s", c.nodes[s.Node-1], end.Code, cmp.Or(end.Why, c.said[s.Node-1], "nothing"))
 			})

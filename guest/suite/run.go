@@ -23,6 +23,7 @@ type Run struct {
 	isolate func()        // called before each top-level test; may be nil
 	cpu     time.Duration // virtual; measured only with preemption
 
+	overdue  bool   // the program outlived its own timeout
 	suspects string // the goroutines that matter, if it hangs; see explainHang
 
 	conclusion  string // PASS or FAIL, as m.Run prints it last; empty if it has not returned

@@ -102,6 +102,7 @@ func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *pr
 		r.End = guest.Ended{Code: 2, Why: v.Error()}
 	case !ended:
 		r.End = guest.Ended{Code: 2, Why: unfinished + timeout.String()}
+		r.overdue = true
 	}
 	r.isolate = nil // it would keep the world alive
 	if preemption != nil {

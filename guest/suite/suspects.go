@@ -9,7 +9,7 @@ import (
 // hangs reports whether the tests ended by a deadlock or a timeout. An endless computation names its own stack.
 func (r *Run) hangs() bool {
 	why := r.End.Why
-	return strings.HasPrefix(why, "panic: test timed out") || strings.HasSuffix(why, "deadlock!") || strings.HasPrefix(why, unfinished)
+	return strings.HasPrefix(why, "panic: test timed out") || strings.HasSuffix(why, "deadlock!") || r.overdue
 }
 
 // explainHang replays a run that hangs, to add the goroutines that matter to its report. It skips a run whose causes are all in

@@ -45,6 +45,9 @@ type outcome struct {
 
 func (o outcome) String() string { return o.Operate.String() + " " + o.Result }
 
+// EndedAction lets recordings tell the outcome from the start of its action.
+func (o outcome) EndedAction() nemesis.Fault { return o.Operate }
+
 // addOperators adds the operators' machines, after all others, and returns the wait until no membership is changing.
 func (ro *roster) addOperators() harness.Progress {
 	for i := range ro.operators {

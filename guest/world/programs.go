@@ -69,7 +69,7 @@ func watchPrograms(ro *roster, rules *outputRules) harness.Progress {
 			l.recordExit(r, f, rules.diskFailed(s.Node))
 			r.Contents.Add("programs ended", 1)
 			if f.Exhausted != "" {
-				r.Diagnose(harness.Diagnosis{Symptom: f.Exhausted})
+				r.Diagnose(harness.Diagnosis{Symptom: f.Exhausted, Endless: f.IsEndless()})
 			}
 			limits.Check(f.Exhausted == "", func() string { return fmt.Sprintf("%s: %s", r.Name(s.Node), f.Why) })
 			if p := l.panics.takePanic(f); p != nil {

@@ -124,6 +124,6 @@ func diagnoseExit(r *harness.Run, end guest.Ended, panics *panicLog, lastLine st
 		return p.message
 	}
 	why := cmp.Or(end.Why, lastLine)
-	r.Diagnose(harness.Diagnosis{Symptom: symptomOf(why)})
+	r.Diagnose(harness.Diagnosis{Symptom: symptomOf(why), Endless: end.IsEndless()})
 	return why
 }

@@ -2,6 +2,7 @@ package objectstore
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -33,21 +34,32 @@ type Served struct {
 	Delivery Delivery
 }
 
-func (f Served) String() string {
+func (f Served) String() string { return "Served{" + f.Describe(f.Client.String()) + "}" }
+
+// Access returns the client, the object or part that it addressed, and whether a fault had an effect that the response hides.
+func (f Served) Access() (client sim.NodeID, object string, faulted bool) {
+	q := f.Request
+	address := Request{Bucket: q.Bucket, Key: q.Key, PartNumber: q.PartNumber, Source: q.Source}
+	hidden := []Effect{LostResponse, LateWrite, Outage, TruncatedBody, StaleListing, IgnoredConditions}
+	return f.Client, address.String(), slices.Contains(hidden, f.Effect)
+}
+
+// Describe returns the request and its outcome in one line, with a name for the client.
+func (f Served) Describe(client string) string {
 	note := ""
 	switch f.Effect {
 	case LostResponse:
-		note = fmt.Sprintf("; fault: it is applied, but the response is lost, and %s gets %s", f.Client, f.Delivery)
+		note = fmt.Sprintf("; fault: it is applied, but the response is lost, and %s gets %s", client, f.Delivery)
 	case LateWrite:
-		note = fmt.Sprintf("; fault: it is performed late, after %s got %s", f.Client, f.Delivery)
+		note = fmt.Sprintf("; fault: it is performed late, after %s got %s", client, f.Delivery)
 	case Outage, TruncatedBody:
-		note = fmt.Sprintf("; fault: %s gets %s", f.Client, f.Delivery)
+		note = fmt.Sprintf("; fault: %s gets %s", client, f.Delivery)
 	case StaleListing:
 		note = "; fault: the listing is stale"
 	case IgnoredConditions:
 		note = "; fault: its condition is ignored"
 	}
-	return fmt.Sprintf("Served{%s from %s: %s%s}", f.Request, f.Client, f.Response, note)
+	return fmt.Sprintf("%s from %s: %s%s", f.Request, client, f.Response, note)
 }
 
 const serviceTimer = "object store"

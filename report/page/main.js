@@ -1,5 +1,5 @@
 import {Trace} from "./trace.js";
-import {source, story} from "./source.js";
+import {source, story, loadPart} from "./source.js";
 import {Asked} from "./asked.js";
 import {Run} from "./run.js";
 import {loadTraffic} from "./traffic.js";
@@ -29,7 +29,7 @@ import {follow} from "./address.js";
 const tabs = [
 	{name: "Difference", mount: mountDifference, print: true, when: view => view.pair},
 	{name: "Verdict", mount: mountVerdict, print: true},
-	{name: "Output", mount: mountOutput, when: view => view.hasPrograms},
+	{name: "Output", mount: mountOutput, when: view => view.programEvents !== undefined},
 	{name: "Causal past", mount: mountPast},
 	{name: "State", mount: mountState},
 	{name: "Steps", mount: mountSteps},
@@ -70,7 +70,7 @@ async function open(about, n, pair) {
 	view.part = asked.ends(trace);
 	if (violated(trace.header)) view.story = about.served && !about.story ? story() : Promise.resolve(about.story ?? []);
 	note(asked.trouble(trace.file));
-	view.hasPrograms = await trace.hasPrograms();
+	view.programEvents = await loadPart(about, "events"); // undefined for models
 	view.suffix = suffix;
 	view.pair = pair;
 	view.failed = fail;

@@ -1,7 +1,6 @@
 // The merged output of real programs, with faults, crashes, starts and exits between the lines, as the logs command prints it.
 // Choosing a line selects its step in the diagram, and selecting a step brings its lines into sight.
 
-import {K} from "./run.js";
 import {List} from "./list.js";
 import {Job} from "./tasks.js";
 import {levelNames, levelOf, fromTrace, trimTime} from "./loglevel.js";
@@ -64,7 +63,7 @@ export function mount(root, trace, view) {
 		new Job().start(async pause => {
 			for (let f = 0; f < trace.frames.length && all.length < mostLines; f++) {
 				const steps = trace.known(f) ?? await trace.read(f, pause), start = trace.frames[f].first - run.first;
-				steps.forEach((step, j) => collect(all, run, start + j, step));
+				steps.forEach((step, j) => collect(all, run, start + j, step, view.programEvents[run.first + start + j]));
 				await pause();
 			}
 			loaded = true;
@@ -90,34 +89,13 @@ function matcher(text) {
 	}
 }
 
-// trouble matches the file events that show without being asked for: see internal/contract/fileop.
-const trouble = /^(?:"(?:[^"\\]|\\.)*"|[^ ]+): .* lost\b| failed: (?:input\/output error|no space left on device|read-only file system)/;
-
-function collect(all, run, i, step) {
-	const [kind, text] = describeStep(run.columns, i, step.text);
+// collect adds the lines of a step. Its last argument is a pageStep of package report.
+function collect(all, run, i, step, {kind, text, trouble = []} = {}) {
 	if (kind) all.push({i, node: run.columns.node[i], kind, level: 0, text});
-	for (const l of step.logs) {
+	for (const [k, l] of step.logs.entries()) {
 		const text = l.disk ? l.text : fromTrace(l.text);
-		all.push({i, node: l.node, kind: l.disk ? "disk" : "", level: l.disk ? 0 : levelOf(text), text, routine: l.disk && !trouble.test(text)});
+		all.push({i, node: l.node, kind: l.disk ? "disk" : "", level: l.disk ? 0 : levelOf(text), text, routine: l.disk && !trouble.includes(k)});
 	}
-}
-
-// describeStep mirrors the function of that name in internal/inspect/runlog.
-function describeStep(columns, i, text) {
-	const unquoted = word => word.replace(/^"|"$/g, "");
-	switch (columns.kind[i]) {
-	case K.fault: return text.includes(" is moot: ") ? [] : ["fault", text];
-	case K.crash: return ["crash", "the machine crashes"];
-	case K.boot: return columns.life[i] > 1 ? ["boot", `the machine boots as incarnation ${columns.life[i]}`] : [];
-	case K.pause: return ["pause", "the machine pauses"];
-	case K.resume: return ["resume", "the machine resumes"];
-	case K.fact: {
-		const started = /^Started\{Program:("(?:[^"\\]|\\.)*"|[^ }]*)/.exec(text), ended = /^Ended\{Code:(-?\d+) Why:("(?:[^"\\]|\\.)*"?|[^ }]*)/.exec(text);
-		if (started) return ["start", `the program ${unquoted(started[1])} starts`.replace(" . ", " ")];
-		if (ended) return ["exit", `the program exits with code ${ended[1]}: ${unquoted(ended[2])}`.replace(/: $/, "")];
-	}
-	}
-	return [];
 }
 
 const marks = {disk: "sync", start: "boot", exit: "fact"}; // the kind of step whose mark a line has, if not its own

@@ -57,3 +57,18 @@ function joined(parts) {
 	}
 	return all;
 }
+
+// loadPart returns what package report has prepared under a name for the next run of this page; undefined if the run has no such part.
+export async function loadPart(about, name) {
+	let packed;
+	if (about.served) {
+		const r = await fetch(name);
+		if (!r.ok) throw new Error(await r.text());
+		packed = await r.blob();
+	} else {
+		const holder = document.querySelector("script." + name);
+		holder.remove();
+		packed = new Blob([Uint8Array.from(atob(holder.textContent), c => c.charCodeAt(0))]);
+	}
+	return packed.size === 0 ? undefined : new Response(packed.stream().pipeThrough(new DecompressionStream("gzip"))).json();
+}

@@ -63,14 +63,6 @@ export class Trace {
 		this.columns.loaded[i] = true;
 	}
 
-	// hasPrograms tells whether real programs run, by the name of a cluster spec or else by the start of one in the first frame.
-	async hasPrograms() {
-		if (/\.ya?ml(@|$)/i.test(this.header.scenario ?? "")) return true;
-		if (this.frames.length === 0) return false;
-		const {b, at, end} = new Frame(this.frames[0], await this.block(this.frames[0].offset)).cols[colTexts];
-		return utf8.decode(b.subarray(at, end)).includes("Started{Program:");
-	}
-
 	// frameOf is the index of the frame that has step n.
 	frameOf(n) {
 		let low = 0, high = this.frames.length - 1;

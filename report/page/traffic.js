@@ -1,22 +1,14 @@
 // The messages that real programs exchanged: requests, responses and connection events, which package wire has reassembled from
 // their packets. A message belongs to the step that delivered its last byte or, if it never arrived, to that at which it first failed to.
 
+import {loadPart} from "./source.js";
 import {el, span, time, grouped, count, shown} from "./text.js";
 
 // loadTraffic returns the traffic of the next run of this page, and adds the messages to the texts of their steps.
 export async function loadTraffic(about, trace) {
-	let packed;
-	if (!about.served) {
-		const holder = document.querySelector("script.traffic"), text = holder.textContent;
-		holder.remove();
-		if (text !== "") packed = new Blob([Uint8Array.from(atob(text), c => c.charCodeAt(0))]);
-	} else if (trace.header.packets) {
-		const r = await fetch("traffic");
-		if (!r.ok) throw new Error(await r.text());
-		packed = await r.blob();
-	}
-	if (!packed) return undefined;
-	const traffic = new Traffic(trace, await new Response(packed.stream().pipeThrough(new DecompressionStream("gzip"))).json());
+	const data = await loadPart(about, "traffic");
+	if (!data) return undefined;
+	const traffic = new Traffic(trace, data);
 	trace.annotate = (first, steps) => steps.forEach((s, k) => {
 		const label = traffic.label(first + k - trace.first);
 		if (label !== "") s.text = `${label} · ${s.text}`;

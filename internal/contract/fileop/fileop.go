@@ -72,3 +72,20 @@ func (e Event) IsDiskError() bool { return e.Err == ErrIO || e.Err == ErrFull ||
 func (e Event) IsDestructive() bool {
 	return !e.Lost && e.Err == "" && (e.Op == Remove || e.Discarded > 0)
 }
+
+// IsTrouble reports whether the event is a loss or a disk error. Logs show the others only on request.
+func (e Event) IsTrouble() bool { return e.Lost || e.IsDiskError() }
+
+// Quota bounds the events that a trace keeps of one step. Failures and losses count apart, so that no burst of writes hides them.
+type Quota struct{ ordinary, failed int }
+
+// Take counts an event, and returns the room that is left. At 0 a note on the omission replaces the event; below, it is dropped.
+func (q *Quota) Take(e Event) (left int) {
+	const maxEvents = 128
+	count := &q.ordinary
+	if e.Lost || e.Err != "" {
+		count = &q.failed
+	}
+	*count++
+	return maxEvents - *count
+}

@@ -141,12 +141,3 @@ func number(digits string) int64 {
 	n, _ := strconv.ParseInt(digits, 10, 64) // an absent part counts as 0
 	return n
 }
-
-// ParseTrouble is Parse for losses and disk errors only. It rejects other texts at little cost.
-func ParseTrouble(text string) (Event, bool) {
-	if !strings.Contains(text, " lost") && !strings.Contains(text, " failed: ") {
-		return Event{}, false
-	}
-	e, ok := Parse(text)
-	return e, ok && (e.Lost || e.IsDiskError())
-}

@@ -27,7 +27,7 @@ func (f *Filter) Accepts(e Entry) bool {
 		return false
 	case e.Kind == Output:
 		return e.Level >= f.Level && f.matches(e)
-	case e.Kind == Disk && !e.File.Lost && !e.File.IsDiskError():
+	case e.Kind == Disk && !e.File.IsTrouble():
 		return f.Files && f.matches(e)
 	}
 	return true

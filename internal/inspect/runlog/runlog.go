@@ -3,13 +3,12 @@
 package runlog
 
 import (
-	"regexp"
 	"strconv"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -40,6 +39,7 @@ type Entry struct {
 	Level logline.Level `json:"level,omitempty"` // of output
 	Text  string        `json:"text"`            // safe for a terminal
 	File  *fileop.Event `json:"file,omitempty"`  // of a disk entry; zero where a trace has cut the text or omitted events
+	Exit  *event.Exit   `json:"-"`               // of an exit entry
 }
 
 // IsTrouble reports whether the entry is an error or a warning that a program has logged.
@@ -50,20 +50,19 @@ func (e *Entry) IsTrouble() bool {
 // FromTrace calls visit with each entry of a trace. A trace cuts long lines, and long bursts of lines; Replay does not.
 func FromTrace(t *trace.Reader, visit func(Entry)) error {
 	h := t.Header()
-	for s, err := range t.All() {
+	for s, err := range event.Read(t) {
 		if err != nil {
 			return err
 		}
-		if kind, text := describeStep(&s.Step, logline.Clean(s.Text)); kind != "" {
-			visit(Entry{Step: s.N, At: s.At, Node: nodeName(&h, s.Node, kind), Kind: kind, Text: text})
+		if kind, text := Describe(&s); kind != "" {
+			visit(Entry{Step: s.N, At: s.At, Node: nodeName(&h, s.Node, kind), Kind: kind, Text: text, Exit: s.Exit})
 		}
-		for _, l := range s.Logs {
+		for i, l := range s.Logs {
 			e := Entry{Step: s.N, At: s.At, Node: nodeName(&h, l.Node, Output), Kind: Output, Text: logline.FromTrace(l.Text)}
 			if !l.Disk {
 				e.Level = logline.LevelOf(e.Text)
 			} else {
-				file, _ := fileop.Parse(l.Text)
-				e.Kind, e.File = Disk, &file
+				e.Kind, e.File = Disk, s.Files[i]
 			}
 			visit(e)
 		}
@@ -80,93 +79,63 @@ func nodeName(h *trace.Header, id sim.NodeID, kind Kind) string {
 
 // Replay runs a plan, and calls visit with each entry.
 func Replay(s *harness.Scenario, p nemesis.Plan, o harness.Options, visit func(Entry)) harness.Result {
-	c := &collector{run: &harness.Run{Scenario: s, Plan: p}, visit: visit}
-	o.Observer = c
+	o.Observer = newCollector(s, p, visit)
 	return s.Run(p, o)
 }
 
 // collector turns what an observer is offered into entries.
 type collector struct {
-	run   *harness.Run // only for its names
-	visit func(Entry)
-	step  uint64
-	at    clock.Time
-	names []string // by node, as far as they were needed
+	header trace.Header // has only the names of nodes
+	visit  func(Entry)
+	step   uint64
+	at     clock.Time
 }
 
-func (c *collector) name(id sim.NodeID) string {
-	for int(id) >= len(c.names) {
-		c.names = append(c.names, c.run.Name(sim.NodeID(len(c.names))))
-	}
-	return c.names[id]
+func newCollector(s *harness.Scenario, p nemesis.Plan, visit func(Entry)) *collector {
+	return &collector{header: trace.Header{Names: s.NodeNames(p)}, visit: visit}
 }
 
 func (c *collector) Step(s *sim.Step) {
 	c.step, c.at = s.N, s.At
-	text := ""
-	if s.Kind == sim.KindFault || s.Kind == sim.KindFact && s.Payload != nil && isLifecycleFact(sim.FactName(s.Payload)) {
-		text = trace.Text(s.Payload)
+	e := event.Event{Step: trace.Step{Step: *s}, Data: event.FromPayload(s, &c.header)}
+	if e.Fault != nil {
+		e.Text = c.header.Renamed(trace.Text(s.Payload))
 	}
-	switch kind, text := describeStep(s, text); kind {
-	case "":
-	case Fault:
-		c.visit(Entry{Step: s.N, At: s.At, Kind: kind, Text: c.renameNodes(text)})
-	default:
-		c.visit(Entry{Step: s.N, At: s.At, Node: c.name(s.Node), Kind: kind, Text: text})
+	if kind, text := Describe(&e); kind != "" {
+		c.visit(Entry{Step: s.N, At: s.At, Node: nodeName(&c.header, s.Node, kind), Kind: kind, Text: text, Exit: e.Exit})
 	}
-}
-
-func (c *collector) renameNodes(text string) string {
-	h := trace.Header{Names: map[sim.NodeID]string{}}
-	for id := range sim.NodeID(c.run.Plan.Nodes + c.run.Plan.Clients) {
-		h.Names[id+1] = c.name(id + 1)
-	}
-	return h.Renamed(text)
 }
 
 func (c *collector) Log(id sim.NodeID, text string) {
 	text = logline.Clean(text)
-	c.visit(Entry{Step: c.step, At: c.at, Node: c.name(id), Kind: Output, Level: logline.LevelOf(text), Text: text})
+	c.visit(Entry{Step: c.step, At: c.at, Node: c.header.Name(id), Kind: Output, Level: logline.LevelOf(text), Text: text})
 }
 
 func (c *collector) ObserveFile(id sim.NodeID, e fileop.Event) {
-	c.visit(Entry{Step: c.step, At: c.at, Node: c.name(id), Kind: Disk, Text: logline.Clean(e.String()), File: &e})
+	c.visit(Entry{Step: c.step, At: c.at, Node: c.header.Name(id), Kind: Disk, Text: logline.Clean(e.String()), File: &e})
 }
 
 func (*collector) Settled(uint64, sim.NodeID, any) {}
 
-func isLifecycleFact(name string) bool { return name == "Started" || name == "Ended" }
-
-// The texts of guest.Started and guest.Ended. report/page/output.js has the same patterns.
-var (
-	startedText = regexp.MustCompile(`^Started\{Program:("(?:[^"\\]|\\.)*"|[^ }]*)`)
-	endedText   = regexp.MustCompile(`^Ended\{Code:(-?\d+) Why:("(?:[^"\\]|\\.)*"?|[^ }]*)`)
-)
-
-// describeStep returns an empty kind for a step that is not in the log. text is that of its payload.
-func describeStep(s *sim.Step, text string) (Kind, string) {
-	switch s.Kind {
-	case sim.KindFault:
-		if !trace.ParseFault(text).Moot {
-			return Fault, text
-		}
-	case sim.KindCrash:
+// Describe returns the line that a step has in the log, apart from its output and file operations. The kind is empty if it has none.
+func Describe(e *event.Event) (Kind, string) {
+	switch {
+	case e.Fault != nil && !e.Fault.Moot:
+		return Fault, logline.Clean(e.Text)
+	case e.Kind == sim.KindCrash:
 		return Crash, "the machine crashes"
-	case sim.KindBoot:
-		if s.Incarnation > 1 {
-			return Boot, "the machine boots as incarnation " + strconv.FormatUint(uint64(s.Incarnation), 10)
-		}
-	case sim.KindPause:
+	case e.Kind == sim.KindBoot && e.Incarnation > 1:
+		return Boot, "the machine boots as incarnation " + strconv.FormatUint(uint64(e.Incarnation), 10)
+	case e.Kind == sim.KindPause:
 		return Pause, "the machine pauses"
-	case sim.KindResume:
+	case e.Kind == sim.KindResume:
 		return Resume, "the machine resumes"
-	case sim.KindFact:
-		if m := startedText.FindStringSubmatch(text); m != nil {
-			return Start, strings.Replace("the program "+strings.Trim(m[1], `"`)+" starts", " . ", " ", 1) // "." is no name
-		}
-		if m := endedText.FindStringSubmatch(text); m != nil {
-			return Exit, strings.TrimSuffix("the program exits with code "+m[1]+": "+strings.Trim(m[2], `"`), ": ")
-		}
+	case e.Start != nil && e.Start.Program == ".": // the spec's own directory
+		return Start, "the program starts"
+	case e.Start != nil:
+		return Start, "the program " + logline.Clean(e.Start.Program) + " starts"
+	case e.Exit != nil:
+		return Exit, logline.Clean(e.Exit.String())
 	}
 	return "", ""
 }

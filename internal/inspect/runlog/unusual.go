@@ -70,11 +70,11 @@ func (b *Baseline) takeSample(p nemesis.Plan) sample {
 
 // replayOutput calls visit with the errors and warnings of a run.
 func (b *Baseline) replayOutput(p nemesis.Plan, o harness.Options, visit func(Entry)) harness.Result {
-	c := &collector{run: &harness.Run{Scenario: b.scenario, Plan: p}, visit: func(e Entry) {
+	c := newCollector(b.scenario, p, func(e Entry) {
 		if e.IsTrouble() {
 			visit(e)
 		}
-	}}
+	})
 	o.Observer = outputObserver{c}
 	return b.scenario.Run(p, o)
 }

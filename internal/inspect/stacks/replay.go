@@ -49,10 +49,9 @@ func replay(s *harness.Scenario, plan nemesis.Plan, limit Limit, w *Watcher) (*S
 		shot = &Snapshot{Moment: Moment{result.Steps, result.Virtual}, Programs: w.Programs()}
 	}
 	shot.Result = result
-	names := &harness.Run{Scenario: s, Plan: plan}
 	for i := range shot.Programs {
 		p := &shot.Programs[i]
-		if p.Name = names.Name(p.Node); !p.Ended {
+		if p.Name = s.NodeName(plan, p.Node); !p.Ended {
 			p.Seen = shot.Moment
 		}
 	}
@@ -71,9 +70,9 @@ type Call struct {
 // TraceCalls replays a plan up to a limit, and reports each write, sync and send with its stack. want may reject a call before its
 // stack is read.
 func TraceCalls(s *harness.Scenario, plan nemesis.Plan, limit Limit, want func(c Call) bool, report func(c Call)) (*Snapshot, error) {
-	w, names := &Watcher{}, &harness.Run{Scenario: s, Plan: plan}
+	w := &Watcher{}
 	w.OnCall = func(c Call) {
-		if c.NodeName = names.Name(c.Node); want(c) {
+		if c.NodeName = s.NodeName(plan, c.Node); want(c) {
 			c.Stack = CallStack(w.world.Node(c.Node))
 			report(c)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/trace"
 )
 
 // Suspect is a group of goroutines that may explain a failure.
@@ -61,8 +62,9 @@ func Annotate(s *harness.Scenario, failed *harness.Result) string {
 
 // IsHang reports whether a run failed by a lack of progress, an endless computation or a deadlock.
 func IsHang(r *harness.Result) bool {
-	return r.Verdict == checkers.Invalid && (strings.HasPrefix(r.Property, "eventually ") ||
-		strings.Contains(r.Detail, "computes without a pause") || strings.Contains(r.Detail, "all goroutines are asleep"))
+	const deadlock = "all goroutines are asleep" // as Go's runtime prints it
+	outcome := trace.Outcome{Property: r.Property}
+	return r.Verdict == checkers.Invalid && (outcome.IsLiveness() || r.Endless || strings.Contains(r.Detail, deadlock))
 }
 
 // FindSuspects ranks the goroutines at the end of a plan's run, most suspect first, and omits idle ones. To learn which are idle it

@@ -3,8 +3,8 @@ package story
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -17,7 +17,7 @@ const mostFaults, latestFaults = 16, 8
 
 // injection is a fault with the steps that belong to it.
 type injection struct {
-	trace.Fault
+	*event.Fault
 	step    trace.Step
 	healed  *trace.Step // nil if it never is
 	crashes int         // that it has caused
@@ -56,23 +56,23 @@ func (r *run) listInjections() (faults []*injection) {
 		if s.Kind != sim.KindFault {
 			continue
 		}
-		f := trace.ParseFault(s.Text)
+		f := s.Fault
 		if !f.Healed {
-			faults = append(faults, &injection{Fault: f, step: s})
-		} else if k := slices.IndexFunc(faults, func(o *injection) bool { return o.Text == f.Text && o.healed == nil && !o.Moot }); k >= 0 {
-			faults[k].healed = &r.steps[i]
+			faults = append(faults, &injection{Fault: f, step: s.Step})
+		} else if k := slices.IndexFunc(faults, func(o *injection) bool { return o.Label == f.Label && o.healed == nil && !o.Moot }); k >= 0 {
+			faults[k].healed = &r.steps[i].Step
 		}
 	}
 	return faults
 }
 
 func (f *injection) describe() string {
-	switch how := nemesis.TellingOf(f.Text); {
+	switch how := f.Telling(); {
 	case f.Moot, how == nemesis.TellAction:
 		return f.step.Text
 	case f.healed != nil && f.healed.At > f.step.At:
 		return fmt.Sprintf("%s until %s", f.step.Text, f.healed.At)
-	case f.healed == nil && (how == nemesis.TellCut || f.Kind == "Pause"):
+	case f.healed == nil && (how == nemesis.TellCut || f.Kind == event.Pause):
 		return f.step.Text + " from now on"
 	}
 	return f.step.Text
@@ -86,20 +86,20 @@ func (r *run) describeCrash(i int, faults []*injection) Event {
 		if f.step.N > crash.N || f.Moot {
 			continue
 		}
-		if r.causesCrash(f, &crash) {
+		if f.causesCrash(&crash.Step) {
 			f.crashes++
 			text = f.step.Text + ": " + text
 			break
 		}
-		if f.healed != nil && f.healed.At == crash.At && f.healed.N < crash.N && slices.Contains(f.Args, node) {
-			text = "as " + f.Kind + " ends, " + text
+		if f.healed != nil && f.healed.At == crash.At && f.healed.N < crash.N && slices.Contains(f.Nodes, crash.Node) {
+			text = "as " + logline.Clean(f.Kind) + " ends, " + text
 			break
 		}
 	}
 	if r.header.Step > 0 {
 		outcome = "" // the run stopped at the violation
 	}
-	if k := slices.IndexFunc(r.steps[i:], func(s trace.Step) bool { return s.Kind == sim.KindBoot && s.Node == crash.Node }); k >= 0 {
+	if k := slices.IndexFunc(r.steps[i:], func(s event.Event) bool { return s.Kind == sim.KindBoot && s.Node == crash.Node }); k >= 0 {
 		if outcome = ", and boots at " + r.steps[i+k].At.String(); r.steps[i+k].At == crash.At {
 			outcome = ", and boots at once"
 		}
@@ -107,18 +107,12 @@ func (r *run) describeCrash(i int, faults []*injection) Event {
 	return Event{Kind: Fault, Step: crash.N, At: crash.At, Nodes: []string{node}, Text: text + outcome, priority: essential}
 }
 
-func (r *run) causesCrash(f *injection, crash *trace.Step) bool {
-	if f.Kind != "Crash" && nemesis.TellingOf(f.Text) != nemesis.TellDamage || len(f.Args) == 0 {
+func (f *injection) causesCrash(crash *trace.Step) bool {
+	if f.Kind != event.Crash && f.Telling() != nemesis.TellDamage || !f.MayHit(crash.Node) {
 		return false
 	}
-	target := f.Args[0]
-	for id := range sim.NodeID(r.plan.Nodes) {
-		if id+1 != crash.Node && r.name(id+1) == target { // otherwise it is this node, a role or all
-			return false
-		}
-	}
-	waits := f.Armed != "" && (f.healed == nil || f.healed.N > crash.N)
-	return (f.crashes == 0 || target == "all") && (waits || f.step.At == crash.At)
+	waits := f.Armed && (f.healed == nil || f.healed.N > crash.N)
+	return (f.crashes == 0 || f.All) && (waits || f.step.At == crash.At)
 }
 
 // mergeNodes joins neighboring events that differ only in their node.
@@ -133,25 +127,33 @@ func mergeNodes(events []Event) (merged []Event) {
 	return merged
 }
 
+// exitClass identifies exits that share a row.
+type exitClass struct {
+	node     string
+	code     int
+	template string // of the reason
+}
+
 // proposeExits tells the latest exits of servers, and counts like ones. The exit that is the violation has a row already.
 func (r *run) proposeExits() []Event {
 	const mostExits = 3
 	var events []Event
-	index := map[[2]string]int{}
+	index := map[exitClass]int{}
 	for i := range r.log {
 		e := &r.log[i]
 		if e.Kind != runlog.Exit {
 			continue
 		}
 		restart := slices.IndexFunc(r.log[i:], func(o entry) bool { return o.Kind == runlog.Start && o.Node == e.Node })
-		if restart < 0 && (e.Node == r.name(r.header.Node) && e.At == r.endAt || strings.HasSuffix(e.Text, " code 0")) {
+		if restart < 0 && (e.Node == r.name(r.header.Node) && e.At == r.endAt || e.Exit.Code == 0) {
 			continue
 		}
-		text := e.Text
-		if head, why, _ := strings.Cut(text, ": "); why != "" && r.hasLogged(i, why) {
-			text = head
+		exit := event.Exit{Code: e.Exit.Code, Reason: logline.Clean(e.Exit.Reason)}
+		if r.hasLogged(i, exit.Reason) {
+			exit.Reason = ""
 		}
-		key := [2]string{e.Node, logline.Template(text)}
+		text := exit.String()
+		key := exitClass{e.Node, exit.Code, logline.Template(exit.Reason)}
 		if k, known := index[key]; known {
 			events[k].Count = max(events[k].Count, 1) + 1
 			continue

@@ -245,7 +245,7 @@ func (r *run) proposeOrphanedSync() []Event {
 func (r *run) proposeInterruptedWork(told []Event) []Event {
 	var end *entry
 	for i := range r.log {
-		if e := &r.log[i]; e.Kind == runlog.Crash || e.Kind == runlog.Exit && strings.Contains(e.Text, killedCode) {
+		if e := &r.log[i]; e.Kind == runlog.Crash || e.Kind == runlog.Exit && e.Exit.IsKill() {
 			end = e
 		}
 	}
@@ -266,8 +266,6 @@ func (r *run) proposeInterruptedWork(told []Event) []Event {
 	}
 	return []Event{newFileEvent(last, plausible, "its last file operation: ")}
 }
-
-const killedCode = "code 137"
 
 // proposeDeletions tells the latest deletions from code that ran only after the first fault; if nothing else is told, from any
 // code. It adds nothing to a reaction to a disk error.

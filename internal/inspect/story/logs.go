@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/trace"
 )
 
 const (
@@ -208,6 +210,7 @@ func (r *run) proposeViolation() []Event {
 		e.Nodes, e.Stack, e.Text = []string{line.Node}, line.stack, "the violation is logged"
 		if line.Level == logline.Fatal && strings.Contains(line.Text, "panic") {
 			e.Text = "the violation: it panics"
+			e.panics = true
 		}
 		return append([]Event{e}, r.proposeConflictingLine(line)...)
 	case r.header.Step == 0 && len(r.header.Ops) > 0:
@@ -234,8 +237,14 @@ func (r *run) proposeFirstRepeat(last *entry) []Event {
 
 // proposeConflictingLine places the other line, if the violation quotes lines of two nodes.
 func (r *run) proposeConflictingLine(last *entry) []Event {
+	rest := strings.Replace(r.header.Detail, strconv.Quote(last.Text), "", 1)
 	for i := range r.log[:last.index] {
-		if e := &r.log[i]; e.Kind == runlog.Output && e.Node != last.Node && strings.Contains(r.header.Detail, fmt.Sprintf("%s printed %q", e.Node, e.Text)) {
+		e := &r.log[i]
+		if e.Kind != runlog.Output || e.Node == last.Node {
+			continue
+		}
+		before, after, quoted := strings.Cut(rest, strconv.Quote(e.Text))
+		if quoted && trace.Mentions(before+after, e.Node) {
 			return []Event{e.newEvent(Log, essential, "logs its line that the violation quotes")}
 		}
 	}

@@ -1,27 +1,23 @@
 package story
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
-	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 )
-
-// servedFact matches an objectstore.Served, and captures its text, its object and its client.
-var servedFact = regexp.MustCompile(`^Served\{(\w+ (.*?)(?: If-\S+)* from (\S+): .*)\}$`)
 
 // objectRequest is a request that an object store has served.
 type objectRequest struct {
 	Event
-	object, client string
+	*event.ObjectRequest
 }
 
 func (r *run) listObjectRequests() (requests []objectRequest) {
 	for _, s := range r.steps {
-		if m := servedFact.FindStringSubmatch(s.Text); m != nil && s.Kind == sim.KindFact && s.N <= r.end {
-			e := Event{Kind: Request, Step: s.N, At: s.At, Nodes: []string{r.name(s.Node)}, Text: m[1], priority: plausible}
-			requests = append(requests, objectRequest{e, m[2], m[3]})
+		if s.Request != nil && s.N <= r.end {
+			e := Event{Kind: Request, Step: s.N, At: s.At, Nodes: []string{r.name(s.Node)}, Text: logline.Clean(s.Request.Label), priority: plausible}
+			requests = append(requests, objectRequest{e, s.Request})
 		}
 	}
 	return requests
@@ -35,7 +31,7 @@ func (r *run) proposeObjectRequests() (events []Event) {
 	var struck, duringWitness []int
 	witnesses := slices.DeleteFunc(r.listOperations(), func(op operation) bool { return !slices.Contains(r.header.Ops, op.invoke.N) })
 	for i, q := range requests {
-		if !strings.Contains(q.Text, "; fault: ") {
+		if !q.Faulted {
 			continue
 		}
 		struck = append(struck, i)
@@ -52,9 +48,9 @@ func (r *run) proposeObjectRequests() (events []Event) {
 		first := requests[i]
 		first.priority = likely
 		events = append(events, first.Event)
-		following := slices.DeleteFunc(slices.Clone(requests[i+1:]), func(q objectRequest) bool { return q.client != first.client })
+		following := slices.DeleteFunc(slices.Clone(requests[i+1:]), func(q objectRequest) bool { return q.Client != first.Client })
 		for k, q := range takeFirst(following, mostFollowing) {
-			if k == 0 && q.object == first.object { // the retry
+			if k == 0 && q.Object == first.Object { // the retry
 				q.priority = likely
 			}
 			events = append(events, q.Event)

@@ -42,9 +42,9 @@ func (r *run) listOperations() (ops []operation) {
 	for i, s := range r.steps {
 		number, _ := s.Operation()
 		if k, known := index[number]; s.Kind == sim.KindReturn && known {
-			ops[k].end = &r.steps[i]
+			ops[k].end = &r.steps[i].Step
 		} else if s.Kind == sim.KindInvoke {
-			index[number], ops = len(ops), append(ops, operation{invoke: s})
+			index[number], ops = len(ops), append(ops, operation{invoke: s.Step})
 		}
 	}
 	return ops
@@ -118,7 +118,7 @@ func (r *run) proposeMessages() (events []Event) {
 func (r *run) listUnanswered(server sim.NodeID) (requests []*wire.Message) {
 	started, answered := uint64(0), map[*wire.Message]bool{}
 	for _, s := range r.steps {
-		if s.Node == server && s.N <= r.end && s.Kind == sim.KindFact && strings.HasPrefix(s.Text, "Started{") {
+		if s.Node == server && s.N <= r.end && s.Start != nil {
 			started = s.N
 		}
 	}

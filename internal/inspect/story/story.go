@@ -9,11 +9,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
@@ -68,7 +68,8 @@ type Event struct {
 	Level logline.Level `json:"level,omitempty"`
 
 	priority priority
-	order    int // among the events of one step
+	order    int  // among the events of one step
+	panics   bool // it is a violation by a panic
 }
 
 // priority decides which events are kept when not all fit.
@@ -94,19 +95,8 @@ type Input struct {
 
 // Applies reports whether a trace is that of a violation by real programs.
 func Applies(t *trace.Reader) bool {
-	if h := t.Header(); !h.Violated() {
-		return false
-	}
-	const firstSteps = 1000 // programs start when their machines boot
-	for s, err := range t.Window(0, firstSteps) {
-		if err != nil {
-			return false
-		}
-		if s.Kind == sim.KindFact && strings.HasPrefix(s.Text, "Started{Program:") {
-			return true
-		}
-	}
-	return false
+	h := t.Header()
+	return h.Violated() && event.HasPrograms(t)
 }
 
 // Tell returns the story of a run to which Applies.
@@ -147,13 +137,14 @@ type run struct {
 	plan       planOutline
 	end        uint64          // the last step that can have led to the violation
 	endAt      clock.Time      // of that step
-	steps      []trace.Step    // its faults, crashes, boots, facts and operations
+	steps      []event.Event   // its faults, crashes, boots, facts and operations
 	log        []entry         // up to the end
 	textLogs   map[string]bool // by path
 	firstFault int             // its index in the log; 0 if there is none
 	traffic    *wire.Traffic
 	responders map[uint64]sim.NodeID // by the step of a return: the server that last sent its client a message
 	sentences  []report.Sentence     // the story that a model would get, which follows operations and values
+	reason     string                // its summary of the violation, with the names of clients
 	kinds      map[uint64]sim.Kind   // of their steps
 }
 
@@ -181,7 +172,7 @@ func readRun(in Input) (r *run, err error) {
 	if r.traffic, err = wire.Read(t); err != nil {
 		return nil, err
 	}
-	if r.sentences, err = report.Story(t); err != nil {
+	if r.sentences, r.reason, err = report.StoryAndReason(t); err != nil {
 		return nil, err
 	}
 	if err := r.readSteps(t); err != nil {
@@ -201,7 +192,7 @@ func (r *run) readSteps(t *trace.Reader) error {
 		r.kinds[s.Step] = 0
 	}
 	heard := map[sim.NodeID]sim.NodeID{}
-	for s, err := range t.All() {
+	for s, err := range event.Read(t) {
 		if err != nil {
 			return err
 		}
@@ -224,7 +215,8 @@ func (r *run) readSteps(t *trace.Reader) error {
 		}
 		switch s.Kind {
 		case sim.KindFault, sim.KindCrash, sim.KindBoot, sim.KindFact, sim.KindInvoke, sim.KindReturn:
-			s.Logs, s.Changes, s.Text = nil, nil, logline.Clean(s.Text)
+			s.Logs, s.Files, s.Changes = nil, nil, nil
+			s.Text = logline.Clean(s.Text)
 			r.steps = append(r.steps, s)
 		}
 	}
@@ -252,11 +244,7 @@ func (r *run) isAbandoned(id sim.NodeID) bool {
 
 func (r *run) describeViolation() string {
 	h := &r.header
-	text := r.sentences[len(r.sentences)-1].Text // it has the names of clients, and a line of the proof
-	if _, detail, found := strings.Cut(text, "violates "+h.Property+": "); found {
-		text = h.Property + ": " + strings.TrimSuffix(detail, ".")
-	}
-	return logline.Clean(h.Scenario + " seed=" + formatNumber(h.Seed) + "  invalid " + text)
+	return logline.Clean(h.Scenario + " seed=" + formatNumber(h.Seed) + "  invalid " + h.Property + ": " + r.reason)
 }
 
 // proposeJump places the moment at which the run became doomed.
@@ -268,14 +256,14 @@ func (r *run) proposeJump(c *chance.Curve) []Event {
 	if j.Step > j.FromStep+1 {
 		where = fmt.Sprintf("between %s (step %d) and this step", j.FromAt, j.FromStep+1)
 	}
-	text := fmt.Sprintf("the run is doomed: the chance of failing jumps from %.0f%% to %.0f%% %s", 100*j.Before.Rate(), 100*j.After.Rate(), where)
+	text := fmt.Sprintf("the chance of failing jumps from %.0f%% to %.0f%% %s", 100*j.Before.Rate(), 100*j.After.Rate(), where)
 	if j.After.Runs == 0 {
 		text = fmt.Sprintf("the chance of failing stays near %.0f%% until the end, and rises %s", 100*j.Before.Rate(), where)
-	} else if j.After.Failed < j.After.Runs {
-		text = strings.TrimPrefix(text, "the run is doomed: ")
+	} else if j.After.Failed == j.After.Runs {
+		text = "the run is doomed: " + text
 	}
 	step := j.Step
-	if i := slices.IndexFunc(r.steps, func(s trace.Step) bool { return s.N == step+1 }); i > 0 && r.steps[i].Kind == sim.KindCrash && r.steps[i-1].N == step {
+	if i := slices.IndexFunc(r.steps, func(s event.Event) bool { return s.N == step+1 }); i > 0 && r.steps[i].Kind == sim.KindCrash && r.steps[i-1].N == step {
 		step++ // a fault has the row of its crash
 	}
 	return []Event{{Kind: Doomed, Step: step, At: j.At, Text: text, priority: essential, order: lastInStep - 1}}

@@ -114,7 +114,7 @@ func (e *Event) formatFrames() (texts []string) {
 	switch {
 	case e.Kind == Log:
 		frames = takeFirst(frames, 1)
-	case e.Kind == Violation && !strings.HasSuffix(e.Text, "panics"):
+	case e.Kind == Violation && !e.panics:
 		frames = takeFirst(frames, 2)
 	case e.File != nil && e.countStackLines() == 1: // a short stack must get past the wrappers of system calls
 		frames = slices.CompactFunc(frames, func(a, b unwind.Frame) bool { return a.File == b.File })
