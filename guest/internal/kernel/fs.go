@@ -31,6 +31,8 @@ type fileSystem struct {
 func newFileSystem(m *Machine) *fileSystem {
 	fs := &fileSystem{machine: m, maps: fileMappings{machine: m}, fifos: map[*vfs.Node]*fifo{}}
 	config := vfs.Config{Now: fs.now, ProvidedAt: epoch - int64(24*time.Hour), CallSite: fs.callSite, LyingSync: m.config.LyingSync}
+	config.Lower = m.config.Root
+	config.ReadLower = m.config.ReadRootFile
 	if m.config.POSIX {
 		config.Rules = vfs.POSIX
 	}

@@ -18,34 +18,54 @@ const (
 	symlinkMode   = linux.S_IFLNK | 0o777
 )
 
-// provideSystemFiles adds what a minimal distribution has.
+// provideSystemFiles adds what a minimal distribution has. As in a container, the files that describe the machine and its network
+// replace those of Config.Root, and the others only fill its gaps.
 func (fs *fileSystem) provideSystemFiles() {
 	m := fs.machine
 	for _, dir := range [...]string{"home", "mnt", "opt", "root", "run", "srv", "usr/bin", "var/lib", "var/log", "var/run"} {
-		fs.Provide(dir, directoryMode, "")
+		fs.provideDefault(dir, directoryMode, "")
 	}
-	fs.Provide("tmp", stickyMode, "")
-	fs.Provide("var/tmp", stickyMode, "")
-	for _, file := range [...][2]string{
-		{"etc/group", "root:x:0:\nnogroup:x:65534:\n"},
-		{"etc/hostname", m.config.Name + "\n"},
-		{"etc/hosts", m.formatHosts()},
-		{"etc/machine-id", fmt.Sprintf("5eedbed0%024x\n", uint64(m.ID()))},
-		{"etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"},
-		{"etc/os-release", "NAME=\"seedbed\"\nID=seedbed\nPRETTY_NAME=\"seedbed\"\n"},
-		{"etc/passwd", "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"},
-		{"etc/protocols", "ip 0 IP\nicmp 1 ICMP\nigmp 2 IGMP\ntcp 6 TCP\nudp 17 UDP\nipv6-icmp 58 IPv6-ICMP\n"},
-		{"etc/resolv.conf", "nameserver 127.0.0.53\n"},
-		{"etc/services", services},
-	} {
-		fs.Provide(file[0], regularMode, file[1])
-	}
-	if m.config.TimeZones != "" {
-		if dir := fs.Provide(timeZoneDirectory, directoryMode, ""); dir != nil {
-			dir.Populate = func(*vfs.Node) { fs.provideTimeZones() }
+	for _, name := range [...]string{"tmp", "var/tmp"} {
+		dir := fs.Provide(name, stickyMode, "")
+		if fs.HasLayer() && dir != nil && dir.IsProvided() {
+			dir.Mode = stickyMode // unpacking an image without privileges loses it
 		}
 	}
+	fs.Provide("etc/hostname", regularMode, m.config.Name+"\n")
+	fs.Provide("etc/hosts", regularMode, m.formatHosts())
+	fs.Provide("etc/machine-id", regularMode, fmt.Sprintf("5eedbed0%024x\n", uint64(m.ID())))
+	fs.Provide("etc/nsswitch.conf", regularMode, "passwd: files\ngroup: files\nhosts: files dns\n")
+	fs.Provide("etc/resolv.conf", regularMode, "nameserver 127.0.0.53\n")
+
+	fs.provideDefault("etc/group", regularMode, "root:x:0:\nnogroup:x:65534:\n")
+	fs.provideDefault("etc/os-release", regularMode, "NAME=\"seedbed\"\nID=seedbed\nPRETTY_NAME=\"seedbed\"\n")
+	fs.provideDefault("etc/passwd", regularMode, users)
+	fs.provideDefault("etc/protocols", regularMode, protocols)
+	fs.provideDefault("etc/services", regularMode, services)
+	if m.config.TimeZones == "" {
+		return
+	}
+	zones := fs.provideDefault(timeZoneDirectory, directoryMode, "")
+	if zones != nil {
+		zones.Populate = func(*vfs.Node) { fs.provideTimeZones() }
+	}
 }
+
+// provideDefault is Provide, but returns nil if Config.Root has the file.
+func (fs *fileSystem) provideDefault(name string, mode uint32, text string) *vfs.Node {
+	if fs.HasLayer() {
+		n, err := fs.Lookup(fs.Root, name, vfs.NoFollow)
+		if err == nil && n.IsInLayer() {
+			return nil
+		}
+	}
+	return fs.Provide(name, mode, text)
+}
+
+const (
+	users     = "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n"
+	protocols = "ip 0 IP\nicmp 1 ICMP\nigmp 2 IGMP\ntcp 6 TCP\nudp 17 UDP\nipv6-icmp 58 IPv6-ICMP\n"
+)
 
 const services = `ftp 21/tcp
 ssh 22/tcp

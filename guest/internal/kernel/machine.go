@@ -3,6 +3,7 @@ package kernel
 import (
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -14,6 +15,11 @@ type Config struct {
 	POSIX     bool                  // only a sync of a directory makes its entries durable; otherwise ext4's rules apply
 	LyingSync bool                  // syncs report success before the disk has the data
 	TimeZones string                // a zip archive without compression, as the toolchain's lib/time/zoneinfo.zip; may be empty
+
+	// Root, such as a *rootfs.Root, has the files below the disk and below Files. It may be nil.
+	Root vfs.Layer
+	// ReadRootFile takes the absolute path of each file of Root whose content is read or mapped, once a boot. It may be nil.
+	ReadRootFile func(path string)
 
 	Aliases map[string][]sim.NodeID // names with the addresses of several machines
 

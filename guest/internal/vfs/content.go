@@ -12,10 +12,13 @@ const MaxSize = 1<<44 - linux.PageSize
 
 // Size returns the number of bytes in a regular file.
 func (n *Node) Size() int64 {
-	if n.file == nil {
-		return int64(len(n.text))
+	switch {
+	case n.file != nil:
+		return n.file.Size()
+	case n.lower != nil:
+		return n.lower.Info().Size
 	}
-	return n.file.Size()
+	return int64(len(n.text))
 }
 
 // Extents returns the allocated ranges, which cover all data. The result is valid until the file changes.
@@ -28,6 +31,9 @@ func (n *Node) Extents() volume.Extents {
 
 // ReadAt reads from an offset that is not negative. At the end of the file it returns fewer bytes, without an error.
 func (n *Node) ReadAt(b []byte, off int64) (int, error) {
+	if n.lower != nil {
+		return n.readLower(b, off)
+	}
 	if n.file == nil {
 		return copy(b, n.text[min(off, int64(len(n.text))):]), nil
 	}

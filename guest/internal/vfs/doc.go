@@ -5,6 +5,7 @@
 //
 // The disk has each file under its path: "a/b" for a file, "a/b/" for a directory and "a/b//" for a Unix socket. Files that the host
 // provides stay off the disk until the program changes them. They are then copied there, and count as having been durable before.
+// The same holds for the files of a [Layer], which get their nodes only when they are looked up.
 //
 // # What a sync guarantees
 //

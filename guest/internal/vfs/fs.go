@@ -30,6 +30,9 @@ type Config struct {
 	// ProvidedAt is the time of the files that the host provides.
 	ProvidedAt int64
 
+	Lower     Layer             // may be nil
+	ReadLower func(path string) // takes the absolute path of a file of Lower at the first use of its content; may be nil
+
 	// For the file events of an observed run.
 	CallSite  func() string // may be nil
 	LyingSync bool
@@ -93,6 +96,9 @@ func New(disk sim.Disk, c Config) *FS {
 	for _, name := range disk.List("") {
 		fs.load(name, loaded)
 	}
+	if c.Lower != nil {
+		fs.Root.overlay(c.Lower.Top()) // only now, so that the disk's files win
+	}
 	return fs
 }
 
@@ -144,6 +150,9 @@ func (fs *FS) ProvideFiles(files map[string]string) {
 // is nil if the program has changed or removed the file in an earlier incarnation, unless it is a directory that still exists.
 func (fs *FS) Provide(path string, mode uint32, text string) *Node {
 	path = strings.Trim(path, "/")
+	if fs.HasLayer() {
+		path = fs.resolveParents(path)
+	}
 	if fs.Root.Mount.volume.Installed(path + markOf(mode)) {
 		if n, err := fs.Lookup(fs.Root, path, NoFollow); err == nil && n.IsDir() {
 			return n

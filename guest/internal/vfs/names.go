@@ -159,6 +159,8 @@ func checkRename(from, to Place, mode RenameMode) error {
 		return linux.ENOTEMPTY
 	case from.isMountPoint() || to.isMountPoint():
 		return linux.EBUSY
+	case from.Node.isTooLargeToMove(), mode == Exchange && to.Node.isTooLargeToMove():
+		return linux.EXDEV
 	}
 	return nil
 }

@@ -23,9 +23,9 @@ type Node struct {
 	// Jump, if set, is where a symbolic link leads, whatever its target says, as in /proc/self/fd.
 	Jump *Node
 
-	file     volume.File // nil while only the host provides it
-	text     string      // the content until then
-	hostPath string      // of that content; may be empty
+	file  volume.File // nil while only the host provides it
+	text  string      // the content until then
+	lower *lowerState // nil unless the layer has the content, or entries of the directory
 
 	links  int   // its names
 	parent *Node // with name, its latest place; nil for the root
@@ -100,25 +100,42 @@ func (n *Node) isBelow(top *Node) bool {
 
 // Entries returns the entries of a directory, sorted by name. The result is valid until the directory changes.
 func (n *Node) Entries() []Entry {
-	if populate := n.Populate; populate != nil {
-		if n.Populate = nil; n.Volatile {
-			n.entries, n.subdirectories = nil, 0
-		}
-		if populate(n); n.Volatile {
-			n.Populate = populate
-		}
+	if n.Populate != nil {
+		n.populate()
+	}
+	if n.hasUnmergedNames() {
+		n.mergeLowerNames()
 	}
 	return n.entries
 }
 
+func (n *Node) populate() {
+	fill := n.Populate
+	n.Populate = nil // fill looks into the directory itself
+	if !n.Volatile {
+		fill(n)
+		return
+	}
+	n.entries = nil
+	n.subdirectories = 0
+	fill(n)
+	n.Populate = fill
+}
+
 func (n *Node) search(name string) (int, bool) {
-	return slices.BinarySearchFunc(n.Entries(), name, func(e Entry, name string) int { return strings.Compare(e.Name, name) })
+	if n.Populate != nil {
+		n.populate()
+	}
+	return slices.BinarySearchFunc(n.entries, name, func(e Entry, name string) int { return strings.Compare(e.Name, name) })
 }
 
 // child returns the file that a directory has under a name, or nil.
 func (n *Node) child(name string) *Node {
 	if i, ok := n.search(name); ok {
 		return n.entries[i].Node
+	}
+	if n.hasUnmergedNames() {
+		return n.revealChild(name)
 	}
 	return nil
 }
@@ -138,6 +155,9 @@ func (n *Node) detach(name string) {
 	child := n.entries[i].Node
 	n.entries = slices.Delete(n.entries, i, i+1)
 	child.links--
+	if n.hasUnmergedNames() {
+		n.lower.hideName(name)
+	}
 	if child.IsDir() {
 		n.subdirectories--
 	}
@@ -165,9 +185,9 @@ func (n *Node) StillHas(e Entry) bool {
 	return n.Volatile || e.Name == "." || e.Name == ".." || n.child(e.Name) != nil
 }
 
-// Links returns st_nlink.
+// Links returns st_nlink. For a directory of the layer it is 1, as on overlayfs, which tells programs that the count is unknown.
 func (n *Node) Links() int {
-	if n.IsDir() && n.links > 0 {
+	if n.IsDir() && n.links > 0 && n.lower == nil {
 		n.Entries()
 		return 2 + n.subdirectories
 	}
@@ -202,14 +222,6 @@ func (n *Node) NoteAccess() {
 	}
 }
 
-// HostPath returns the file of the host that has the content of a provided file, or "".
-func (n *Node) HostPath() string {
-	if !n.IsProvided() {
-		return ""
-	}
-	return n.hostPath
-}
-
 // IsProvided reports whether the host provides the file, and the program has not changed it.
 func (n *Node) IsProvided() bool { return n.file == nil }
 
@@ -224,6 +236,11 @@ func (n *Node) prepareChange() error {
 	}
 	if err := n.parent.prepareChange(); err != nil {
 		return err
+	}
+	if n.lower != nil && n.IsRegular() {
+		if err := n.copyUpContent(); err != nil {
+			return err
+		}
 	}
 	file := n.Mount.volume.Install(n.Path()+markOf(n.Mode), n.text)
 	*file.Attributes() = *n.Attributes

@@ -29,8 +29,8 @@ const (
 const (
 	// MaxName is the longest name in a directory, in bytes.
 	MaxName = 255
-	// maxSymlinks is how many symbolic links one path may lead through.
-	maxSymlinks = 40
+	// MaxSymlinks is how many symbolic links one path may lead through.
+	MaxSymlinks = 40
 )
 
 // Lookup returns the file at a path. A relative path starts at dir.
@@ -101,7 +101,7 @@ func step(dir *Node, name string) (Place, error) {
 }
 
 func (fs *FS) followLink(link Place, symlinks *int) (Place, error) {
-	if *symlinks++; *symlinks > maxSymlinks {
+	if *symlinks++; *symlinks > MaxSymlinks {
 		return link, linux.ELOOP
 	}
 	if n := link.Node.Jump; n != nil {
