@@ -31,10 +31,10 @@ all-tests: export SEEDBED_TEST_TIER = nightly
 all-tests: accept module-tests
 	$(GOTEST) -count=1 $(PACKAGES)
 
-# The tests of the other modules.
+# The tests of the other modules. Those of sdk build and run the command, whose sources go test's cache does not track.
 module-tests:
-	$(GO) -C sdk vet -tags seedbed
-	$(GO) -C sdk test
+	$(GO) -C sdk vet -tags seedbed ./...
+	$(GO) -C sdk test -count=1 ./...
 	$(GO) -C realworld/engines test ./client ./store
 	$(GO) -C realworld/etcdraft test
 	$(GO) -C realworld/template test

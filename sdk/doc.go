@@ -14,4 +14,6 @@
 //
 // Any program can state invariants with [Always] and coverage goals with [Sometimes], and make seeded choices with [Choose] and
 // [Buggify]. Outside the simulator, assertions do nothing and Buggify is false, so they can stay in production code.
+//
+// Package [github.com/seedbed-sim/seedbed/sdk/clustertest] runs a cluster spec under go test.
 package sdk

@@ -13,7 +13,7 @@
 //	-seedbed.shrink 300     SEEDBED_SHRINK=300     shrink what fails in at most so many runs; 0 for not at all
 //	-seedbed.schedules 50   SEEDBED_SCHEDULES=50   run each saved plan under so many other schedules too
 //
-// Package clustertest runs a seedbed.yaml in the same way.
+// Package [github.com/seedbed-sim/seedbed/sdk/clustertest] runs a seedbed.yaml in the same way.
 //
 // # Corpus
 //

@@ -22,7 +22,8 @@ func TestTheSDKInstallsAloneFromGit(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(repository, "go.mod"), rootModule, 0o644))
 	require.NoError(t, os.WriteFile(filepath.Join(user, "main.go"),
-		[]byte("package main\n\nimport \""+module+"sdk\"\n\nfunc main() { println(sdk.Simulated()) }\n"), 0o644))
+		[]byte("package main\n\nimport \""+module+"sdk\"\nimport _ \""+module+"sdk/clustertest\"\n\n"+
+			"func main() { println(sdk.Simulated()) }\n"), 0o644))
 	env := append(os.Environ(), "GOPROXY=direct", "GONOSUMDB=*", "GOFLAGS=-modcacherw", "GOWORK=off", "GOMODCACHE="+t.TempDir(),
 		"GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_GLOBAL="+os.DevNull, "GIT_CONFIG_COUNT=1",
 		"GIT_CONFIG_KEY_0=url.file://"+filepath.ToSlash(repository)+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+strings.TrimSuffix(module, "/"))

@@ -2,6 +2,10 @@
 //
 //	func TestCluster(t *testing.T) { clustertest.Run(t, "seedbed.yaml") }
 //
+// Importing it links the simulator into the test, and raises your module's dependencies to the versions that seedbed requires, including
+// NATS and franz-go. That can change the system under test. Prefer [github.com/seedbed-sim/seedbed/sdk/clustertest], which has the same
+// function and no dependencies, unless the test registers a service of its own.
+//
 // It is separate from package simtest so that tests of models link no WebAssembly runtime. The flags, the variables and the corpus
 // are those of simtest.
 package clustertest
