@@ -2,18 +2,27 @@ package world
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
-	"github.com/seedbed-sim/seedbed/guest/maelstrom"
-	"github.com/seedbed-sim/seedbed/internal/check/workload"
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/stall"
+	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
+)
+
+// The values of World.Filesystem.
+const (
+	ext4Rules  = "ext4"
+	posixRules = "posix"
 )
 
 // The values of fields with a fixed choice.
@@ -23,211 +32,329 @@ var (
 	excuses     = []string{"disk", "majority"}
 )
 
+// Names that neither a group nor a setting may have.
+var (
+	builtinPlaceholders  = []string{"name", "address", "index", "members", "peers"}
+	operatorPlaceholders = []string{"via"}
+)
+
 // Check says what is wrong with a world.
 func (w *World) Check() error {
-	if err := w.checkLayout(); err != nil {
-		return err
-	}
-	w = w.resolve()
-	if err := cmp.Or(w.checkGroups(), w.checkServices(), w.checkSettings()); err != nil {
-		return err
-	}
-	if err := w.checkOperators(); err != nil { // it needs valid groups
-		return err
-	}
-	if w.Workload.Program == "" && len(w.Workload.Args)+len(w.Workload.Env) > 0 {
-		return w.errorAt("workload.program", "missing; for example: program: ./workload")
-	}
-	return cmp.Or(w.checkChoice("restart", w.Restart, restarts), w.checkChoice("filesystem", w.Filesystem, filesystems),
-		w.checkOutput(), w.checkPanicRules(), w.checkFaults(), w.checkMaelstrom(), w.checkClients(), w.checkPrintedHistory())
+	_, err := resolve(w)
+	return err
 }
 
-// checkProgramPath reports the slips that the go command would explain in terms of its own.
-func (w *World) checkProgramPath(field, dir, program string) error {
-	file := joinPath(dir, program)
-	_, missing := os.Stat(file)
-	switch {
-	case isPath(program) && missing != nil && !strings.Contains(program, "..."):
-		return w.errorAt(field, "%s does not exist; name a main package relative to this file, for example: ./cmd/server", file)
-	case missing == nil && strings.HasSuffix(program, ".go"):
-		return w.errorAt(field, "%s is a file; name its package: %s", program, strings.TrimSuffix("./"+filepath.ToSlash(filepath.Dir(program)), "/."))
-	case missing == nil && !isPath(program) && !isImportPath(dir, program):
-		return w.errorAt(field, "a directory needs a leading dot: ./%s", program)
+func (r *resolver) check() error {
+	if err := r.checkLayout(); err != nil {
+		return err
 	}
-	return nil
-}
-
-// isImportPath reports whether the go command finds a package of this name, as in a module that is named like a directory in it.
-func isImportPath(dir, program string) bool {
-	list := exec.Command("go", "list", "-find", "--", program)
-	list.Dir = dir
-	return list.Run() == nil
-}
-
-// checkChoice accepts the empty value, which stands for the default.
-func (w *World) checkChoice(path, value string, choices []string) error {
-	if value == "" || slices.Contains(choices, value) {
-		return nil
+	if err := cmp.Or(r.checkGroups(), r.checkServices(), r.checkSettings()); err != nil {
+		return err
 	}
-	return w.errorAt(path, "%q is unknown; the choices are: %s", value, strings.Join(choices, ", "))
+	if err := r.checkOperators(); err != nil { // it needs valid groups
+		return err
+	}
+	if r.Workload.Program == "" && len(r.Workload.Args)+len(r.Workload.Env) > 0 {
+		return r.ErrorAt("workload.program", "missing; for example: program: ./workload")
+	}
+	return cmp.Or(r.CheckChoice("restart", r.Restart, restarts), r.CheckChoice("filesystem", r.Filesystem, filesystems),
+		r.checkOutput(), r.checkPanicRules(), r.checkFaults(), r.checkMaelstrom(), r.checkClients(), r.checkPrintedHistory())
 }
 
 var identifier = regexp.MustCompile(`^[\pL_][\pL\pN_]*(\[.+\])?$`)
 
-func (w *World) checkOutput() error {
-	for _, l := range w.Output {
-		at := l.path + "."
+func (r *resolver) checkOutput() error {
+	for _, l := range r.cluster.Rules {
+		at := l.Field + "."
 		switch {
-		case l.Match.Regexp == nil:
-			return w.errorAt(at+"match", "missing; for example: match: became leader")
+		case l.Match == nil:
+			return r.ErrorAt(at+"match", "missing; for example: match: became leader")
 		case l.OneNode != "" && l.Match.NumSubexp() == 0:
-			return w.errorAt(at+"one_node", `match needs a group around the value that only one node may print; for example: match: 'won term (\d+)'`)
+			return r.ErrorAt(at+"one_node", `match needs a group around the value that only one node may print; for example: match: 'won term (\d+)'`)
 		case l.Fact != "" && !identifier.MatchString(l.Fact):
-			return w.errorAt(at+"fact", "%q is not an identifier; for example: fact: BecameLeader", l.Fact)
+			return r.ErrorAt(at+"fact", "%q is not an identifier; for example: fact: BecameLeader", l.Fact)
 		case l.Role == nemesis.Emitter || l.Role != strings.TrimSpace(l.Role):
-			return w.errorAt(at+"role", "%q is reserved, or has blanks around it; for example: role: leader", l.Role)
+			return r.ErrorAt(at+"role", "%q is reserved, or has blanks around it; for example: role: leader", l.Role)
 		}
-		if err := w.checkChoice(at+"excuse", l.Excuse, excuses); err != nil {
+		if err := r.CheckChoice(at+"excuse", l.Excuse, excuses); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *World) checkPanicRules() error {
-	for i, rule := range w.AllowPanics {
+func (r *resolver) checkPanicRules() error {
+	for i, rule := range r.AllowPanics {
 		at := fmt.Sprintf("allow_panics[%d].excuse", i)
-		if w.lines[at] == 0 && len(w.AllowPanics) == 1 { // a single rule needs no list
+		if r.Lines[at] == 0 && len(r.AllowPanics) == 1 { // a single rule needs no list
 			at = "allow_panics.excuse"
 		}
-		if err := w.checkChoice(at, rule.Excuse, excuses); err != nil {
+		if err := r.CheckChoice(at, rule.Excuse, excuses); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *World) checkFaults() error {
-	f := w.Faults
+func (r *resolver) checkFaults() error {
+	f := r.cluster.Faults
 	var errs []error
 	for i, kind := range f.With {
-		errs = append(errs, w.checkAddedFaultKind(fmt.Sprintf("faults.with[%d]", i), kind))
+		errs = append(errs, r.checkAddedFaultKind(fmt.Sprintf("faults.with[%d]", i), kind))
 	}
 	for i, kind := range f.Without {
-		errs = append(errs, w.checkFaultKind(fmt.Sprintf("faults.without[%d]", i), kind))
+		errs = append(errs, r.checkFaultKind(fmt.Sprintf("faults.without[%d]", i), kind))
 	}
 	for _, span := range []struct {
 		path string
 		ok   bool
 	}{
-		{"faults.calm", f.Calm >= 0 && f.Calm <= nemesis.MaxDuration-defaultFaultTime},
-		{"faults.time", f.Time == 0 || f.Time >= leastFaultTime && f.Time <= nemesis.MaxDuration-f.Calm},
+		{"faults.calm", f.Calm >= 0 && f.Calm <= nemesis.MaxDuration-cluster.DefaultFaultTime},
+		{"faults.time", f.Time == 0 || f.Time >= cluster.LeastFaultTime && f.Time <= nemesis.MaxDuration-f.Calm},
 	} {
 		if !span.ok {
-			errs = append(errs, w.errorAt(span.path, "out of range: faults last at least %v, and together with calm at most %v; for example: 30s",
-				leastFaultTime, nemesis.MaxDuration))
+			errs = append(errs, r.ErrorAt(span.path, "out of range: faults last at least %v, and together with calm at most %v; for example: 30s",
+				cluster.LeastFaultTime, nemesis.MaxDuration))
 		}
 	}
 	return cmp.Or(errs...)
 }
 
-func (w *World) checkFaultKind(path, kind string) error {
+func (r *resolver) checkFaultKind(path, kind string) error {
 	if kinds := nemesis.FaultNames(); !slices.Contains(kinds, kind) {
 		kinds = slices.DeleteFunc(kinds, nemesis.IsModelOnly)
-		return w.errorAt(path, "there is no fault %q; the kinds are: %s", kind, strings.Join(kinds, ", "))
+		return r.ErrorAt(path, "there is no fault %q; the kinds are: %s", kind, strings.Join(kinds, ", "))
 	}
 	return nil
 }
 
-// checkMaelstrom adds one field at a time, to learn which one the error is about.
-func (w *World) checkMaelstrom() error {
-	t := w.Maelstrom.Test
-	if t.Workload == "" {
+func (r *resolver) checkAddedFaultKind(path, kind string) error {
+	if slices.Contains(cluster.PlannedKinds, kind) {
+		return r.ErrorAt(path, "%s cannot be added here: plans have it if the spec has versions or operators", kind)
+	}
+	if kind == stall.Kind && r.Faults.Blind {
+		return r.ErrorAt(path, "stalls are aimed at events, which faults.blind turns off; remove one of the two")
+	}
+	return cmp.Or(r.checkFaultKind(path, kind), r.checkFaultOwner(path, kind))
+}
+
+// checkFaultOwner refuses a service's own fault where it would strike nothing.
+func (r *resolver) checkFaultOwner(path, kind string) error {
+	switch owner := cluster.FindFaultOwner(kind); {
+	case owner == "":
+	case !slices.ContainsFunc(r.cluster.Services, func(s *cluster.Service) bool { return s.Kind.Name == owner }):
+		return r.ErrorAt(path, "%s needs a service of the kind %s; for example: services: {%[2]s: {}}", kind, owner)
+	case !strings.HasPrefix(path, "faults.") && !strings.HasPrefix(path, "services."):
+		return r.ErrorAt(path, "%s strikes a service, not a program; list it in the top-level faults, or in those of the service", kind)
+	}
+	return nil
+}
+
+func (r *resolver) checkSettings() error {
+	for _, name := range slices.Sorted(maps.Keys(r.Settings)) {
+		at := "settings." + name
+		switch err := r.cluster.Settings[name].Check(); {
+		case !hostName.MatchString(name):
+			return r.ErrorAt(at, "%q cannot be a placeholder; use letters, digits and underscores, for example: batch_size", name)
+		case slices.Contains(builtinPlaceholders, name) || slices.Contains(operatorPlaceholders, name) || r.findGroup(name) != nil:
+			return r.ErrorAt(at, "{%s} is already a placeholder; rename the setting", name)
+		case err != nil:
+			return r.ErrorAt(at, "%v", err)
+		}
+	}
+	return nil
+}
+
+func (r *resolver) checkServices() error {
+	taken := collect.Map(r.nodes, func(n node) string { return n.Name })
+	taken = append(taken, collect.Map(r.groups, func(g *group) string { return g.Name })...)
+	taken = append(append(taken, builtinPlaceholders...), clientName, workloadName, "localhost")
+	for i, s := range r.cluster.Services {
+		if err := r.checkService(s, r.serviceErrors[i]); err != nil {
+			return err
+		}
+		own := slices.Concat([]string{s.Name}, s.Nodes)
+		for _, name := range own {
+			if slices.ContainsFunc(taken, func(other string) bool { return strings.EqualFold(name, other) }) {
+				return r.ErrorAt(s.Field(), "the host name %s is taken; rename the node or group, or the service: shared: {kind: %s}",
+					name, s.Kind.Name)
+			}
+		}
+		taken = append(taken, own...)
+	}
+	return nil
+}
+
+func (r *resolver) checkService(s *cluster.Service, openErr error) error {
+	switch field, inField := errors.AsType[*service.FieldError](openErr); {
+	case inField:
+		return r.ErrorAt(s.Field()+"."+field.Path, "%s", field.Text)
+	case openErr != nil:
+		return r.ErrorAt(s.Field(), "%v", openErr)
+	case !hostName.MatchString(s.Name):
+		return r.ErrorAt(s.Field(), "%q is not a host name, which has letters, digits and hyphens; for example: %s", s.Name, s.Kind.Name)
+	case r.Maelstrom.Workload != "":
+		return r.ErrorAt(s.Field(), "a Maelstrom workload brings its own services; remove either services or maelstrom")
+	case r.cluster.CountNodes() > mostNodes:
+		return r.ErrorAt(s.Field(), "there are %d nodes in all, and may be %d at most", r.cluster.CountNodes(), mostNodes)
+	}
+	if err := r.checkGroupFaults(s.Field()+".faults.", s.Faults); err != nil {
+		return err
+	}
+	for _, kind := range slices.Concat(s.Faults.With, s.Faults.Only) {
+		if !s.CanSuffer(kind) {
+			return r.ErrorAt(s.Field()+".faults", "%s never strikes a service of the kind %s; remove it", kind, s.Kind.Name)
+		}
+	}
+	return nil
+}
+
+// checkLayout reports top-level fields that contradict groups.
+func (r *resolver) checkLayout() error {
+	switch {
+	case len(r.Groups) == 0:
 		return nil
-	}
-	if w.Clients.runWorkload() {
-		return w.errorAt("clients.operations", "a Maelstrom workload brings its own clients; remove either clients or maelstrom")
-	}
-	if err := (maelstrom.Test{Workload: t.Workload}).Check(); err != nil {
-		return w.errorAt("maelstrom.workload", "%v", err)
-	}
-	if err := (maelstrom.Test{Workload: t.Workload, Consistency: t.Consistency}).Check(); err != nil {
-		return w.errorAt("maelstrom.consistency", "%v", err)
-	}
-	if err := t.Check(); err != nil {
-		return w.errorAt("maelstrom.availability", "%v", err)
+	case len(r.Nodes) > 0:
+		return r.ErrorAt("nodes", "a spec has either nodes or groups; move these nodes into a group, for example: groups: {app: {nodes: 3}}")
+	case r.Spares > 0:
+		return r.ErrorAt("spares", "spares belong to a group; for example: groups: {store: {nodes: 3, spares: 1}}")
+	case r.Maelstrom.Workload != "":
+		return r.ErrorAt("groups", "a Maelstrom workload runs on one set of nodes; remove either groups or maelstrom")
 	}
 	return nil
 }
 
-var (
-	// placeholder does not match JSON, whose keys are quoted. In a path, any braces are a placeholder.
-	placeholder       = regexp.MustCompile(`\{ ?[\pL_][\pL\pN_.-]* ?\}`)
-	placeholderInPath = regexp.MustCompile(`\{[^{}"]*\}`)
-	headerName        = regexp.MustCompile("^[\\w!#$%&'*+.^`|~-]+$")
-)
+var hostName = regexp.MustCompile(`^[a-zA-Z]([a-zA-Z0-9_-]*[a-zA-Z0-9])?$`)
 
-func (w *World) checkRequest(at string, kind *workload.Operation, q Request) error {
-	known := listPlaceholders(kind)
-	errs := []error{
-		w.checkPlaceholders(at+w.fieldIfPresent(at, ".request"), placeholderInPath.FindAllString(q.Path, -1), known),
-		w.checkPlaceholders(at+".body", placeholder.FindAllString(q.Body, -1), known),
-	}
-	for _, name := range slices.Sorted(maps.Keys(q.Header)) {
-		if !headerName.MatchString(name) {
-			return w.errorAt(at+".header."+name, "not a valid header name; for example: {Content-Type: text/plain}")
+func (r *resolver) checkGroups() error {
+	for i, g := range r.groups {
+		at := strings.TrimSuffix(g.path, ".")
+		switch {
+		case g.runsLoad: // the fields that it is made of have their own checks
+			continue
+		case g.path == "":
+		case !hostName.MatchString(g.Name):
+			return r.ErrorAt(at, "%q is not a host name, which has letters, digits and hyphens; for example: store", g.Name)
+		case slices.Contains(builtinPlaceholders, g.Name):
+			return r.ErrorAt(at, "{%s} is a built-in placeholder; rename the group", g.Name)
+		case slices.ContainsFunc(r.groups[:i], func(other *group) bool { return strings.EqualFold(other.Name, g.Name) }):
+			return r.ErrorAt(at, "there are two groups of this name; rename one")
 		}
-		errs = append(errs, w.checkPlaceholders(at+".header."+name, placeholder.FindAllString(q.Header[name], -1), known))
+		if err := cmp.Or(r.checkGroup(g), r.checkGroupFaults(g.path+"faults.", g.resolved.Faults), r.checkVersions(g), r.checkStartOrder(g, nil)); err != nil {
+			return err
+		}
 	}
-	if err := cmp.Or(errs...); err != nil {
-		return err
+	if len(r.nodes) > mostNodes {
+		return r.ErrorAt("groups", "there are %d nodes in all, spares included, and may be %d at most", len(r.nodes), mostNodes)
 	}
-	if _, err := q.buildRequest("host", kind, &workload.Request{Key: "a", Value: "v1", Old: "v2"}); err != nil {
-		return w.errorAt(at, "%q is not a valid method and path; for example: PUT /keys/{key}", q.Method+" "+q.Path)
-	}
+	return r.checkNodeNames()
+}
+
+func (r *resolver) checkGroup(g *group) error {
+	tolerated, notNumber := strconv.Atoi(string(g.Tolerates))
+	needsProgram := len(g.Nodes) == 0 || g.Spares > 0 || slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Program == "" })
 	switch {
-	case slices.Contains(known, "{value}") && q.Body != "" && !q.mentions("{value}"):
-		return w.errorAt(at+".body", `the request never sends {value}; for example: body: '{"value": "{value}"}'`)
-	case slices.Contains(known, "{old}") && !q.mentions("{old}"):
-		return w.errorAt(at, "the request never sends {old}, the expected value; for example: PUT /keys/{key}?old={old}")
-	case slices.Contains(known, "{to}") && !(q.mentions("{from}") && q.mentions("{to}") && q.mentions("{amount}")):
-		return w.errorAt(at, "the request must send {from}, {to} and {amount}; for example: POST /transfer?from={from}&to={to}&amount={amount}")
-	case kind.Returns > workload.Found:
-		return w.checkAnswer(at+".answer", q)
+	case g.Program == "" && len(g.Versions) == 0 && needsProgram:
+		return r.ErrorAt(g.path+"program", "missing; for example: program: ./cmd/server")
+	case len(g.Nodes) == 0 && r.Lines != nil && r.Lines[g.path+"nodes"] == 0:
+		return r.ErrorAt(g.path+"nodes", "missing; for example: nodes: %s", nodesForm().Example)
+	case len(g.Nodes) == 0 || len(g.Nodes) > mostNodes:
+		return r.ErrorAt(g.path+"nodes", "there are %d, and must be 1 to %d; for example: nodes: 3", len(g.Nodes), mostNodes)
+	case g.Memory > guest.MostMemory:
+		return r.ErrorAt(r.fieldOf(g, "memory"), "a program can have 1 GiB at most; for example: memory: 1GB")
+	case g.Tolerates != "" && g.Tolerates != minority && (notNumber != nil || tolerated < 0):
+		return r.ErrorAt(r.fieldOf(g, "tolerates"), "%q is neither minority nor a number of nodes; for example: tolerates: 1", g.Tolerates)
+	case tolerated >= len(g.Nodes):
+		return r.ErrorAt(r.fieldOf(g, "tolerates"), "%s has %d nodes, so at most %d may stay broken", g.resolved.Title(), len(g.Nodes), len(g.Nodes)-1)
+	case g.Ready.Port != 0 && g.Ready.Log.Regexp != nil:
+		return r.ErrorAt(r.fieldOf(g, "ready"), "needs exactly one of port and log; for example: ready: {port: 8080}")
 	}
 	return nil
 }
 
-// fieldIfPresent returns the suffix if the file has that field below path.
-func (w *World) fieldIfPresent(path, suffix string) string {
-	if w.lines[path+suffix] == 0 {
-		return ""
-	}
-	return suffix
-}
-
-func (w *World) checkAnswer(at string, q Request) error {
-	e := q.Extract
-	if err := cmp.Or(w.checkPlaceholders(at, placeholder.FindAllString(q.Answer, -1), []string{"{key}", "{value}"}),
-		w.checkPlaceholders(at+".json", placeholder.FindAllString(e.JSON, -1), []string{"{key}"})); err != nil {
-		return err
-	}
+func (r *resolver) checkVersions(g *group) error {
 	switch {
-	case e.JSON != "" && e.Regexp.Regexp != nil, q.Answer != "" && e.isSet(), e.Optional && !e.isSet():
-		return w.errorAt(at, "needs exactly one of json and regexp; for example: answer: {json: value}")
-	case e.Regexp.Regexp != nil && e.Regexp.NumSubexp() == 0:
-		return w.errorAt(at+".regexp", `needs a group around the value; for example: regexp: 'value=(\w*)'`)
-	case q.Answer != "" && strings.Count(q.Answer, "{value}") != 1:
-		return w.errorAt(at, `must contain {value} once; for example: answer: '{"value":"{value}"}'`)
+	case g.Upgrade.isSet() && g.Versions != nil:
+		return r.ErrorAt(r.fieldOf(g, "upgrade"), "is short for versions: [PROGRAM, UPGRADE]; keep either upgrade or versions")
+	case len(g.Versions) == 1:
+		return r.ErrorAt(r.fieldOf(g, "versions"), "an upgrade needs at least two versions; for example: versions: [v1.2.0, .]")
 	}
-	return nil
-}
-
-func (w *World) checkPlaceholders(path string, used, known []string) error {
-	for _, name := range used {
-		if !slices.Contains(known, name) {
-			return w.errorAt(path, "%s is not a placeholder here; use %s", name, strings.Join(known, " or "))
+	for _, n := range g.nodes {
+		for _, v := range n.versions {
+			switch _, version, _ := strings.Cut(v.Module, "@"); {
+			case v.Module != "" && version == "":
+				return r.ErrorAt(v.path, "%q has no version; for example: example.com/store@v1.2.0", v.Module)
+			case v.Module != "" && v.Revision != "":
+				return r.ErrorAt(v.path, "has both a module version and a revision; keep one of the two")
+			case v.Module == "" && v.Program == "":
+				return r.ErrorAt(v.path, "names no program; add one here or for all versions, for example: program: ./cmd/server")
+			case v.Module+v.Revision != "" && executable.IsCompiled(v.Program):
+				return r.ErrorAt(v.path, "%s is compiled already, so it has no other version; name a main package", v.Program)
+			}
 		}
 	}
 	return nil
+}
+
+func (r *resolver) checkNodeNames() error {
+	for i, n := range r.nodes {
+		at := n.group.path + "nodes." + n.Name
+		first := r.nodes[slices.IndexFunc(r.nodes, func(other node) bool { return other.Name == n.Name })]
+		if g := r.findGroup(n.Name); g != nil && g.Name != "" && (g != n.group || len(g.resolved.IDs()) > 1) {
+			return r.ErrorAt(at, "%s is also the name of a group, which resolves to all nodes of that group; rename one", n.Name)
+		}
+		if !r.cluster.Plain && slices.ContainsFunc(r.nodes[:i], func(other node) bool { return other.Name == n.Name }) {
+			return r.ErrorAt(at, "%s already has a node %s; rename one", first.group.resolved.Title(), n.Name)
+		}
+	}
+	return nil
+}
+
+func (r *resolver) checkGroupFaults(at string, f cluster.GroupFaults) error {
+	if f.Only != nil && len(f.With)+len(f.Without) > 0 {
+		return r.ErrorAt(at+"only", "lists all kinds that strike the group, so it excludes with and without; keep one or the other")
+	}
+	var errs []error
+	for i, kind := range f.With {
+		path := fmt.Sprintf("%swith[%d]", at, i)
+		if errs = append(errs, r.checkAddedFaultKind(path, kind)); slices.Contains(f.Without, kind) {
+			errs = append(errs, r.ErrorAt(path, "%s is also listed under without; keep one of the two", kind))
+		}
+	}
+	for i, kind := range f.Only {
+		errs = append(errs, r.checkAddedFaultKind(fmt.Sprintf("%sonly[%d]", at, i), kind))
+	}
+	for i, kind := range f.Without {
+		errs = append(errs, r.checkFaultKind(fmt.Sprintf("%swithout[%d]", at, i), kind))
+	}
+	return cmp.Or(errs...)
+}
+
+// checkStartOrder follows a group's dependencies. waiting are the groups that led to it.
+func (r *resolver) checkStartOrder(g *group, waiting []string) error {
+	if i := slices.Index(waiting, g.Name); i >= 0 {
+		return r.ErrorAt(g.path+"after", "the groups wait for each other, so none can start: %s", strings.Join(append(waiting[i:], g.Name), " after "))
+	}
+	for _, name := range g.After {
+		other := r.findGroup(name)
+		if other == nil {
+			return r.ErrorAt(g.path+"after", "%s", r.describeUnknownGroup(name))
+		}
+		if err := r.checkStartOrder(other, append(slices.Clip(waiting), g.Name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// describeUnknownGroup says why findGroup has found none.
+func (r *resolver) describeUnknownGroup(name string) string {
+	choices := strings.Join(collect.Map(r.Groups, func(g Group) string { return g.Name }), ", ")
+	switch {
+	case len(r.Groups) == 0:
+		return "the spec has no groups; remove this field"
+	case name == "":
+		return "missing; the groups are: " + choices
+	}
+	return fmt.Sprintf("there is no group %q; the groups are: %s", name, choices)
 }

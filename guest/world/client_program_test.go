@@ -1,8 +1,8 @@
 package world
 
 import (
+	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"testing"
 
@@ -60,8 +60,7 @@ func TestPinsLeaveTheClientProgramAlone(t *testing.T) {
 	w.Folder, w.With = "testdata/lines", []string{"absent:v1.0.0"}
 	_, err := w.Scenario(t.Context(), os.Stderr)
 	require.ErrorContains(t, err, "requires no module")
-	_, err = w.openClient(t.Context(), nil, w.newDigest(), os.Stderr)
-	assert.NoError(t, err)
+	assert.False(t, mustResolve(w).cluster.Bystanders[0].Source.Pinned)
 }
 
 func TestFaultsStrikeTheClientMachine(t *testing.T) {
@@ -89,8 +88,8 @@ func TestTheClientProgramPerformsActions(t *testing.T) {
 	for seed := range uint64(4) {
 		r := s.RunSeed(seed, harness.Options{})
 		require.Equal(t, checkers.Valid, r.Verdict, "seed %d: %s: %s", seed, r.Property, r.Detail)
-		succeeded += r.Coverage.Get(actionSucceeds("compact"))
-		printed += r.Coverage.Get(ruleMatches(Line{path: "output[0]", Match: Pattern{regexp.MustCompile("operator: compact n1 through n1")}}))
+		succeeded += r.Coverage.Get("the action compact succeeds")
+		printed += r.Coverage.Get("output[0] matches: operator: compact n1 through n1")
 	}
 	assert.Positive(t, succeeded)
 	assert.Equal(t, succeeded, printed)
@@ -129,7 +128,7 @@ func TestAPrintedHistoryIsChecked(t *testing.T) {
 		assert.Equal(t, `always "the printed history is valid": stale read`, r.Signature())
 		require.NotEmpty(t, r.Ops, "stories and pages show the operations")
 		last := r.Ops[len(r.Ops)-1]
-		assert.Equal(t, [2]any{printedOp{"process 0 read"}, printedOp{"1"}}, [2]any{last.Input, last.Output})
+		assert.Equal(t, "process 0 read: 1", fmt.Sprintf("%v: %v", last.Input, last.Output))
 	}
 	assert.Equal(t, checkers.Valid, run("keeps-first", "args: json, consistency: eventual").Verdict)
 	assert.ErrorContains(t, run("", "args: silent").Err, "the program printed no entry of a history")
@@ -164,7 +163,7 @@ func TestWrongClientsGetOneClearError(t *testing.T) {
 }
 
 func TestAMistypedListGetsAWarning(t *testing.T) {
-	warnings := mustReadText(t, "groups:\n  store: {program: ., args: '{store:{name}:1} {stor:{name}:1}'}").warnings()
+	warnings := mustResolve(mustReadText(t, "groups:\n  store: {program: ., args: '{store:{name}:1} {stor:{name}:1}'}")).warnings()
 	require.Len(t, warnings, 1)
 	assert.ErrorContains(t, warnings[0], "{stor:{name}:1} is passed on literally")
 }

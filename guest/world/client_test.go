@@ -14,6 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -133,7 +134,7 @@ func TestClientsFollowRedirects(t *testing.T) {
 		r := runWithoutFaults(w, redirectWrites(status, location))
 		require.Equal(t, checkers.Valid, r.Verdict, "%d: %s", status, r.Detail)
 		assert.Zero(t, r.Contents.Get("info"), status)
-		assert.Positive(t, r.Coverage.Get(nodeConnects(w.Nodes[2])), "a redirect is communication")
+		assert.Positive(t, r.Coverage.Get("n3 communicates with another node"), "a redirect is communication")
 	}
 	for location, want := range map[string]string{
 		"http://n1:9":           "a redirect to http://n1:9/",
@@ -147,6 +148,6 @@ func TestClientsFollowRedirects(t *testing.T) {
 	}
 	r := runWithoutFaults(w, redirectWrites(http.StatusSeeOther, "http://n1"))
 	assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
-	assert.Equal(t, r.Contents.Get("info"), r.Contents.Get(unknownStatus+"303"), "the write may have been applied")
+	assert.Equal(t, r.Contents.Get("info"), r.Contents.Get(cluster.UnknownStatus+"303"), "the write may have been applied")
 	assert.Positive(t, r.Contents.Get("info"))
 }

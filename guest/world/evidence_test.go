@@ -40,10 +40,7 @@ var withoutEvidence = map[string]string{
 
 func stateEvidenceOf(t *testing.T, spec string) []harness.Evidence {
 	t.Helper()
-	w := mustReadText(t, "program: .\n"+spec).resolve()
-	nodes, err := w.nodeOptions()
-	require.NoError(t, err)
-	return w.stateEvidence(cluster{nodes: nodes})
+	return describeScenario(mustReadText(t, "program: .\n"+spec)).Evidence
 }
 
 func assertStated(t *testing.T, subject string, list []harness.Evidence) {
@@ -66,7 +63,7 @@ func TestEveryFieldStatesItsEvidence(t *testing.T) {
 		if spec, declares := declarations[name]; declares {
 			assertStated(t, name, stateEvidenceOf(t, spec))
 		} else {
-			assert.Contains(t, exempt, name, "state the field's evidence in World.stateEvidence, and add it to declarations")
+			assert.Contains(t, exempt, name, "state the field's evidence in Cluster.Describe, and add it to declarations")
 		}
 	}
 }
@@ -140,7 +137,7 @@ func TestFieldsWithoutEffectGetAWarning(t *testing.T) {
 		"args: -v\ngroups: {a: {}}":                       "",
 		"args: -v\ngroups: {a: {program: .}}":             "args: it applies to no node",
 	} {
-		warnings := mustReadText(t, "program: .\n"+spec).warnings()
+		warnings := mustResolve(mustReadText(t, "program: .\n"+spec)).warnings()
 		if want == "" {
 			assert.Empty(t, warnings, spec)
 		} else if assert.NotEmpty(t, warnings, spec) {

@@ -17,6 +17,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/load"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/shellwords"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
 	"github.com/seedbed-sim/seedbed/internal/check/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -38,7 +40,7 @@ func worldForm() *form {
 		optional("nodes", "The number of nodes, or their names with per-node settings.", nodesForm()),
 		optional("args", "Arguments of each node. {name} and {address} are the node's own.", wordsForm()),
 		optional("env", "Environment variables of each node.", envForm()),
-		optional("files", "Read-only files of each node: the path on the node, and the local file with its content.",
+		optional("files", "Files that each node boots with: the path on the node, and the local file with its content.",
 			mapForm("{/etc/server.conf: server.conf}", textForm("server.conf"))),
 		optional("memory", "Memory limit of each program, at most 1GB.", sizeForm()),
 		optional("limits", "How much each program may store and print.", form{
@@ -55,7 +57,7 @@ func worldForm() *form {
 		optional("output", "Rules for the lines that programs print.", listForm(lineForm())),
 		optional("clients", "Clients that run a workload, over HTTP or through a program.", clientsForm()),
 		optional("maelstrom", "A Maelstrom workload, in place of clients.", maelstromForm()),
-		optional("workload", "A client program, which exits with 0 if all responses were correct.", form{
+		optional("workload", "A program that makes its own requests, and exits with 0 if all responses were correct.", form{
 			Example: "{program: ./workload}", Fields: []field{
 				optional("program", "A main package, as for the nodes.", textForm("./workload")),
 				optional("args", "Its arguments.", wordsForm()),
@@ -120,7 +122,7 @@ func clientsForm() form {
 		optional("consistency", "The level that the cluster guarantees. Default: the model's strongest.", orList(textForm("eventual"))),
 		optional("count", "The number of clients. Default: 3 to 5.", integerForm("8", "a number of clients", 1, 100)),
 		optional("rate", "Operations per second, of all clients together. Default: 100 to 150 in a run.", integerForm("50", "a rate", 1, 1000)),
-		optional("keys", "The number of keys. Transactions and the bank always have four. Default: 4.", integerForm("12", "a number of keys", 2, mostKeys)),
+		optional("keys", "The number of keys. Transactions and the bank always have four. Default: 4.", integerForm("12", "a number of keys", 2, load.MostKeys)),
 		optional("sessions", "With client, session guarantees last when a client moves to another node. Default: node.", choiceForm(sessionScopes)),
 		optional("lease", "How long a lock is held for certain after it was requested. Default: until it is released.", durationForm("2s")),
 		optional("operations", "The HTTP request of each operation, or the names of those that the program performs.", operations),
@@ -183,6 +185,97 @@ func faultsForm() form {
 	}}
 }
 
+func groupsForm() form {
+	group := form{Example: "{program: ./cmd/store, nodes: 3}", Fields: slices.Concat([]field{
+		optional("program", "A main package. Default: the top-level program, with its args.", textForm("./cmd/store")),
+		optional("tags", "Build tags.", orList(textForm("enable_antithesis_sdk"))),
+		optional("ldflags", "Linker flags. Only -X has an effect.", textForm("-X main.version=1.2")),
+		optional("nodes", "The number of nodes, or their names with per-node settings. Default: 1.", nodesForm()),
+		optional("args", "Arguments of each node.", wordsForm()),
+		optional("env", "Environment variables, in addition to the top-level ones.", envForm()),
+		optional("files", "Files of each node, in addition to the top-level ones.", mapForm("{/etc/store.conf: store.conf}", textForm("store.conf"))),
+		optional("memory", "Memory limit of each program, at most 1GB.", sizeForm()),
+		optional("independent_nodes", "The group's nodes are not expected to communicate with each other.", flagForm()),
+		optional("output", "Rules for the lines that this group prints.", listForm(lineForm())),
+		optional("faults", "The kinds of faults that affect this group, or none.", groupFaultsForm()),
+		optional("after", "Groups that must be ready before this one starts.", orList(textForm("store"))),
+	}, lifecycleFields())}
+	return mapForm("{store: {program: ./cmd/store, nodes: 3}, app: {program: ./cmd/app}}", group)
+}
+
+// lifecycleFields are fields of both a group and the top level.
+func lifecycleFields() []field {
+	return []field{
+		optional("module", "The directory of the program's go.mod, which the program is then relative to.", textForm("../store")),
+		optional("tolerates", "How many nodes may stay broken: minority, or a number. Default: minority.", textForm("1")),
+		optional("ready", "When a node is ready. Default: once its program has started.", form{Example: "{port: 8080}", Fields: []field{
+			optional("port", "It listens on this TCP port.", integerForm("8080", "a port", 1, 65535)),
+			optional("log", "It has printed a line that matches this regular expression.", patternForm("ready to serve")),
+		}}),
+		optional("versions", "The versions that plans upgrade through, oldest first.", listForm(versionForm())),
+		optional("upgrade", "The version that plans upgrade to from the program.", versionForm()),
+		optional("rollback", "Plans may return to the previous version. Default: true.", flagForm()),
+		optional("spares", "The number of further nodes, which start when an operator has them join.", integerForm("1", "a number of nodes", 0, mostNodes)),
+		optional("spare_args", "Arguments of a node that joins, which follow the common ones.", wordsForm()),
+	}
+}
+
+func groupFaultsForm() form {
+	kind := choiceForm(nemesis.FaultNames())
+	kind.Example = "crash"
+	f := checkedForm("none, or {without: [crash]}", choiceForm([]string{"none"}).Scalar.Schema, func(text string) error {
+		if text != "none" {
+			return fmt.Errorf("%q is neither none nor a mapping", text)
+		}
+		return nil
+	})
+	f.Fields = []field{
+		optional("with", "Kinds of faults to add.", listForm(kind)),
+		optional("without", "Kinds of faults to leave out.", listForm(kind)),
+		optional("only", "The only kinds of faults.", listForm(kind)),
+	}
+	return f
+}
+
+func versionForm() form {
+	f := textForm("./next")
+	f.Fields = []field{
+		optional("program", "A main package. Default: the group's.", textForm("./next")),
+		optional("module", "A version of a dependency, or of a published main package.", textForm("example.com/store@v1.2.0")),
+		optional("revision", "A git revision.", textForm("v1.2.0")),
+		optional("args", "Arguments that follow the group's.", wordsForm()),
+		optional("env", "Environment variables, which override the group's.", envForm()),
+	}
+	return f
+}
+
+func settingsForm() form {
+	return mapForm("{batch: 1..64, sync: [always, never]}", orList(textForm("1..64")))
+}
+
+func operatorsForm() form {
+	const example = "{request: 'POST /join?id={name}', effect: join}"
+	return mapForm("{join: "+example+"}", form{Example: example, Fields: []field{
+		optional("group", "The group of the action's subject, if there are several.", textForm("store")),
+		optional("effect", "How the action changes the membership. Default: none.", choiceForm(effects)),
+		optional("request", "An HTTP method and a path. {name} and {address} are the subject's.", textForm("POST /snapshot")),
+		optional("header", "Request headers.", mapForm("{Content-Type: application/json}", textForm("application/json"))),
+		optional("body", "Request body.", textForm(`'{"id": "{name}"}'`)),
+		optional("port", "The port for the request. Default: that of the clients.", integerForm("8080", "a port", 1, 65535)),
+		optional("done", "Statuses besides 2xx that count as success.", statusesForm()),
+		optional("refused", "Statuses besides 3xx and 4xx which guarantee no effect. Default: those of the clients.", statusesForm()),
+		optional("timeout", "Timeout of a request. Default: 5s.", durationForm("5s")),
+		optional("signal", "A signal for the subject, in place of a request.", textForm("HUP")),
+		optional("client", "The client program performs the action, in place of a request.", flagForm()),
+		optional("to", "The recipient. Default: subject without an effect, and any member with one.", choiceForm(recipients)),
+		optional("max_count", "The most times that a plan performs an action without an effect. Default: 3.", integerForm("10", "a count", 1, 1000)),
+		optional("start", "Whether the subject of a join starts before or after the request. Default: before.", choiceForm(startMoments)),
+		optional("non_voter", "The subject of a join does not vote until it is promoted.", flagForm()),
+		optional("remove", "The action with which a replacement begins.", textForm("remove")),
+		optional("join", "The action with which a replacement ends.", textForm("join")),
+	}})
+}
+
 func required(name, doc string, f form) field {
 	return field{Name: name, Doc: doc, Required: true, Form: f}
 }
@@ -219,7 +312,7 @@ func envForm() form { return mapForm("{LOG_LEVEL: debug}", textForm("debug")) }
 
 func wordsForm() form {
 	f := checkedForm(`-id {name} -motd "good morning"`, anyScalar, func(text string) error {
-		_, err := splitWords(text)
+		_, err := shellwords.Split(text)
 		return err
 	})
 	f.Items = new(textForm("'-verbose'"))

@@ -74,7 +74,7 @@ func TestOnlyAKillShowsThatUnsyncedDataIsServed(t *testing.T) {
 		return s.Run(interruptCommit(s, fault), harness.Options{})
 	}
 	assert.Equal(t, "valid", new(run(correct, Kill{Target: firstNode})).Line())
-	for _, other := range []nemesis.Fault{Stop{firstNode}, nemesis.Crash{Target: firstNode}, nemesis.LoseUnsynced{Crash: nemesis.Crash{Target: firstNode}}} {
+	for _, other := range []nemesis.Fault{Stop{Target: firstNode}, nemesis.Crash{Target: firstNode}, nemesis.LoseUnsynced{Crash: nemesis.Crash{Target: firstNode}}} {
 		assert.Equal(t, "valid", new(run(buggy, other)).Line(), other)
 	}
 
@@ -92,7 +92,7 @@ func TestOnlyAKillShowsThatUnsyncedDataIsServed(t *testing.T) {
 func isKill(e nemesis.Event) bool { return nemesis.KindName(e.Fault) == "kill" }
 
 func TestKillsLeaveTheRestOfAPlanUnchanged(t *testing.T) {
-	with := &World{Name: "x", Nodes: Count(3), Faults: Faults{With: []string{"stop", "journal_error"}, Blind: true}}
+	with := &World{Name: "x", Program: "-", Nodes: Count(3), Faults: Faults{With: []string{"stop", "journal_error"}, Blind: true}}
 	without := *with
 	without.Faults.Without = []string{"kill"}
 	plansWithKills := 0
@@ -128,7 +128,7 @@ func TestWhichSpecsHaveKills(t *testing.T) {
 }
 
 func TestAMinorityMayStayKilled(t *testing.T) {
-	w := &World{Name: "x", Nodes: Count(3)}
+	w := &World{Name: "x", Program: "-", Nodes: Count(3)}
 	p := nemesis.Plan{Nodes: 3, Duration: time.Second, Faults: []nemesis.Event{{Until: nemesis.Forever, Fault: Kill{Target: firstNode}}}}
 	p.Core = []sim.NodeID{2, 3}
 	require.NoError(t, p.Check())

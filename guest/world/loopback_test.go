@@ -10,6 +10,9 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
+const loopbackAdvice = "other machines cannot reach a socket that is bound to 127.0.0.1 or localhost; " +
+	"have the program listen on :PORT, or on {address}:PORT in args"
+
 func TestUnservedClientsNameALoopbackListener(t *testing.T) {
 	testtier.Long(t)
 	s := openStore(t, "args: -listen 127.0.0.1:80\nrecovery: 2s")

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 )
 
 func TestCountedMaelstromNodesBeginWithN0(t *testing.T) {
@@ -20,6 +22,6 @@ func TestCountedMaelstromNodesBeginWithN0(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte("program: .\n"+spec), 0o644))
 		w, err := Read(file)
 		require.NoError(t, err)
-		assert.Equal(t, want, names(w.withMaelstromNames().Nodes, func(n Node) string { return n.Name }), spec)
+		assert.Equal(t, want, names(mustResolve(w).cluster.Nodes, func(n *cluster.Node) string { return n.Name }), spec)
 	}
 }

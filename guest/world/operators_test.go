@@ -34,7 +34,9 @@ operators:
   reload: {signal: HUP}
 `
 
-func act(action string, id sim.NodeID) Operate { return Operate{nemesis.Target{Node: id}, action} }
+func act(action string, id sim.NodeID) Operate {
+	return Operate{Target: nemesis.Target{Node: id}, Action: action}
+}
 
 func TestMembersJoinLeaveAndAreReplaced(t *testing.T) {
 	testtier.Long(t)
@@ -93,7 +95,7 @@ func TestAReplacementAfterOtherChangesRejoinsOnceFaultsAreOver(t *testing.T) {
 	r, _ := runLogged(t, s, p)
 	assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
 	assert.EqualValues(t, 1, r.Contents.Get("actions: replace"))
-	assert.Greater(t, time.Duration(r.Virtual), p.Duration+settlingTime)
+	assert.Greater(t, time.Duration(r.Virtual), p.Duration+20*time.Second, "the operator lets the cluster settle")
 }
 
 func TestAChangeThatNeverCompletesIsAViolation(t *testing.T) {

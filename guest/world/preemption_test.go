@@ -71,10 +71,8 @@ func TestACorrectCounterSurvivesPreemption(t *testing.T) {
 
 func TestPreemptionLeavesTheRestOfAPlan(t *testing.T) {
 	drawPlan := func(f Faults, seed uint64) nemesis.Plan {
-		w := &World{Name: "x", Nodes: Count(3), Faults: f}
-		s := &harness.Scenario{Name: w.Name, Space: w.faultSpace()}
-		w.addPreemption(s)
-		return s.Plan(seed)
+		w := &World{Name: "x", Program: "-", Nodes: Count(3), Faults: f}
+		return describeScenario(w).Plan(seed)
 	}
 	for seed := range uint64(30) {
 		p := drawPlan(Faults{}, seed)

@@ -13,7 +13,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/seedbed-sim/seedbed/guest/maelstrom"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/shellwords"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // Read reads a world from a file. An error names the file, the line and the field.
@@ -46,15 +48,6 @@ func (w *World) decode(data []byte) error {
 	return root.Decode(w)
 }
 
-// errorAt is an error in the field of this path. For a world that was read, it names the file and the line.
-func (w *World) errorAt(path, format string, args ...any) error {
-	err := &yamlform.Error{Line: w.lines.Find(path), Path: path, Text: fmt.Sprintf(format, args...)}
-	if w.lines == nil {
-		return err
-	}
-	return fmt.Errorf("%s: %w", w.Name, err)
-}
-
 // validateNode returns a node with its aliases expanded, if it has the form. Read has checked that already, but the UnmarshalYAML
 // methods may be called without it.
 func validateNode(n *yaml.Node, f form) (*yaml.Node, error) {
@@ -71,7 +64,7 @@ type Words []string
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (w *Words) UnmarshalYAML(n *yaml.Node) (err error) {
 	if n.Kind == yaml.ScalarNode {
-		*w, err = splitWords(n.Value)
+		*w, err = shellwords.Split(n.Value)
 		return err
 	}
 	return n.Decode((*[]string)(w))
@@ -242,4 +235,37 @@ func (r *Request) UnmarshalYAML(n *yaml.Node) error {
 		return long.Answer.Decode(&r.Extract)
 	}
 	return long.Answer.Decode(&r.Answer)
+}
+
+// UnmarshalYAML implements yaml.Unmarshaler. It accepts lists for the fields that are a string or a map in Go.
+func (c *Clients) UnmarshalYAML(n *yaml.Node) error {
+	n, err := validateNode(n, clientsForm())
+	if err != nil {
+		return err
+	}
+	plain, named := *n, []string(nil)
+	plain.Content = nil
+	for pair := range slices.Chunk(n.Content, 2) {
+		key, value := pair[0], pair[1]
+		items := collect.Map(value.Content, func(item *yaml.Node) string { return item.Value })
+		switch isList := value.Kind == yaml.SequenceNode; {
+		case isList && key.Value == "operations":
+			named = items
+			continue
+		case isList && (key.Value == "model" || key.Value == "consistency"):
+			value = &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: strings.Join(items, ",")}
+		}
+		plain.Content = append(plain.Content, key, value)
+	}
+	type fields Clients // has no UnmarshalYAML
+	if err := plain.Decode((*fields)(c)); err != nil {
+		return err
+	}
+	if len(named) > 0 {
+		c.Operations = map[string]Request{}
+	}
+	for _, name := range named {
+		c.Operations[name] = Request{}
+	}
+	return nil
 }

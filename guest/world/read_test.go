@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/seedbed-sim/seedbed/guest/world/internal/shellwords"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
@@ -215,14 +216,14 @@ func TestQuotesInArgumentsWorkAsInAShell(t *testing.T) {
 		`-c={"a":["b"]} '{"c": 1}'`:  {`-c={"a":["b"]}`, `{"c": 1}`},
 	} {
 		assert.Equal(t, want, mustReadText(t, head+"args: >-\n  "+text).Args, text)
-		again, err := splitWords(joinWords(want))
+		again, err := shellwords.Split(shellwords.Join(want))
 		require.NoError(t, err)
 		assert.Equal(t, want, Words(again))
 	}
 }
 
 func TestUnknownPlaceholdersInArgumentsGetAWarning(t *testing.T) {
-	warnings := mustReadText(t, head+"args: -id {id} -name {name} -at {address}").warnings()
+	warnings := mustResolve(mustReadText(t, head+"args: -id {id} -name {name} -at {address}")).warnings()
 	require.Len(t, warnings, 1)
 	assert.ErrorContains(t, warnings[0], "line 3: args: {id} is passed on literally")
 }
@@ -335,8 +336,8 @@ func FuzzReadNeverPanics(f *testing.F) {
 		w := &World{Name: "fuzzed"}
 		if err := w.decode(data); err != nil {
 			require.NotContains(t, err.Error(), "yaml: ")
-		} else if w.Check() == nil {
-			w.faultSpace().Draw(1)
+		} else if r, err := resolve(w); err == nil {
+			r.cluster.Describe(w.Name).Space.Draw(1)
 		}
 	})
 }

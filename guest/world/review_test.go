@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/guest/world/internal/symptom"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
@@ -189,8 +190,8 @@ func TestOperationsThatCheckNothingAreReported(t *testing.T) {
 func TestDifferentErrorsAreDifferentFindings(t *testing.T) {
 	testtier.Long(t)
 	const same = "2000/01/01 00:00:%02d.123 n%d: key %c: lost v%[1]d at 0x%[1]x"
-	assert.Equal(t, "key #: lost # at #", symptomOf(fmt.Sprintf(same, 17, 1, 'a')))
-	assert.Equal(t, symptomOf(fmt.Sprintf(same, 17, 1, 'a')), symptomOf(fmt.Sprintf(same, 5, 3, 'c')))
+	assert.Equal(t, "key #: lost # at #", symptom.Of(fmt.Sprintf(same, 17, 1, 'a')))
+	assert.Equal(t, symptom.Of(fmt.Sprintf(same, 17, 1, 'a')), symptom.Of(fmt.Sprintf(same, 5, 3, 'c')))
 	for spec, want := range map[string]string{
 		"args: ['print=cannot open 7', exit=1]":                     `eventually "all programs run": exit code 1: cannot open #`,
 		"args: ['print=lost 7']\noutput: [{match: lost, never: x}]": `always "x": lost #`,

@@ -95,7 +95,7 @@ func TestServiceSettingsAreDecoded(t *testing.T) {
 	w := mustReadText(t, head+"env: {OWN: mine}\nservices: {sink: 3, other: {kind: sink, modes: slow, linger: 2s}}")
 	assert.Equal(t, &sink{Nodes: 3}, w.Services[0].Config)
 	assert.Equal(t, &sink{Nodes: 1, Modes: []string{"slow"}, Linger: 2 * time.Second}, w.Services[1].Config)
-	_, env := w.resolve().expandCommand(launch{id: 1})
+	env := mustResolve(w).cluster.NodeOptions()[0].Env
 	assert.Equal(t, []string{"OWN=mine", "SINK=sink"}, env)
 }
 

@@ -79,8 +79,8 @@ func TestAStallNeedsItsEvent(t *testing.T) {
 
 func TestSeedsWithoutStallsKeepTheirPlans(t *testing.T) {
 	testtier.Long(t)
-	plain := (&World{Name: "x", Nodes: Count(3)}).faultSpace()
-	space := (&World{Name: "x", Nodes: Count(3), Faults: Faults{With: []string{"stall"}}}).faultSpace()
+	plain := (&World{Name: "x", Program: "-", Nodes: Count(3)}).faultSpace()
+	space := (&World{Name: "x", Program: "-", Nodes: Count(3), Faults: Faults{With: []string{"stall"}}}).faultSpace()
 	stalled := 0
 	for seed := range uint64(200) {
 		p := space.Draw(seed)

@@ -52,13 +52,13 @@ func TestOnlyARollbackFindsAFormatThatTheOldVersionCannotRead(t *testing.T) {
 	assert.NotNil(t, findViolation(openFleet(t, spec), 50))
 	s := openFleet(t, spec+"rollback: false")
 	assert.Nil(t, findViolation(s, 10))
-	assert.ErrorContains(t, s.Check(planOf(s, Upgrade{1, 2}, Upgrade{1, 1})), "the spec has rollback: false")
+	assert.ErrorContains(t, s.Check(planOf(s, Upgrade{Node: 1, Version: 2}, Upgrade{Node: 1, Version: 1})), "the spec has rollback: false")
 }
 
 func TestUpgradesReachNodesThatAreDownOrIgnoreSIGTERM(t *testing.T) {
 	testtier.Long(t)
 	s := openFleet(t, "nodes: {a: {args: -stubborn}, b: {}}\nupgrade: {args: -batch 2}")
-	p := planOf(s, Upgrade{1, 2}, nemesis.Crash{Target: nemesis.Target{Node: 2}}, Upgrade{2, 2})
+	p := planOf(s, Upgrade{Node: 1, Version: 2}, nemesis.Crash{Target: nemesis.Target{Node: 2}}, Upgrade{Node: 2, Version: 2})
 	p.Faults[1].Until = p.Faults[2].At + time.Second
 	r, lines := runLogged(t, s, p)
 	assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
@@ -66,12 +66,12 @@ func TestUpgradesReachNodesThatAreDownOrIgnoreSIGTERM(t *testing.T) {
 }
 
 func TestRolloutsKeepToAdjacentVersions(t *testing.T) {
-	w := mustReadText(t, head+"versions: [v1.0.0, a.b/c@v2.0.0, .]").resolve()
+	w := mustReadText(t, head+"versions: [v1.0.0, a.b/c@v2.0.0, .]")
 	assert.Equal(t, []Version{{Revision: "v1.0.0"}, {Module: "a.b/c@v2.0.0"}, {Program: "."}}, w.Versions)
 	space := w.faultSpace()
 	for seed := range uint64(200) {
-		require.NoError(t, w.checkPlan(space.Draw(seed)))
+		require.NoError(t, describeScenario(w).Fits(space.Draw(seed)))
 	}
-	p := nemesis.Plan{Nodes: len(w.Nodes), Faults: []nemesis.Event{{Fault: Upgrade{1, 3}}}}
-	assert.ErrorContains(t, w.checkPlan(p), "only adjacent versions may meet")
+	p := nemesis.Plan{Nodes: len(w.Nodes), Faults: []nemesis.Event{{Fault: Upgrade{Node: 1, Version: 3}}}}
+	assert.ErrorContains(t, describeScenario(w).Fits(p), "only adjacent versions may meet")
 }

@@ -4,10 +4,10 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
-	"github.com/seedbed-sim/seedbed/internal/base/collect"
-	"github.com/seedbed-sim/seedbed/internal/host/codecover"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -86,11 +86,7 @@ type World struct {
 	// retransmit; 0 means a minute.
 	Recovery time.Duration `yaml:"recovery"`
 
-	lines  yamlform.Lines // of the fields; nil unless it was read from a file
-	groups []*Group       // nil unless it is resolved
-
-	services []*openedService    // likewise
-	counters *codecover.Counters // nil unless code coverage is measured
+	lines yamlform.Lines // of the fields; nil unless it was read from a file
 }
 
 // Limits are those of guest.Limits, with the same defaults.
@@ -98,10 +94,6 @@ type Limits struct {
 	Disk         Size `yaml:"disk"`
 	SharedMemory Size `yaml:"shm"`
 	Output       Size `yaml:"output"`
-}
-
-func (l Limits) inBytes() guest.Limits {
-	return guest.Limits{Disk: int64(l.Disk), SharedMemory: int64(l.SharedMemory), Output: int64(l.Output)}
 }
 
 // PanicRule allows some panics. The zero rule allows all.
@@ -120,8 +112,7 @@ type Node struct {
 	// Program, unless empty, takes the place of the common one, and of its versions.
 	Program string `yaml:"program"`
 
-	counted bool   // Count chose its name; see withMaelstromNames
-	group   *Group // set by World.resolve
+	counted bool // Count chose its name, so a group or Maelstrom may rename it
 }
 
 // Line says what it means that a program prints a line which matches.
@@ -133,15 +124,11 @@ type Line struct {
 	Role string `yaml:"role"`
 	// Never is the property that such a line violates: "no data is lost".
 	Never string `yaml:"never"`
-	// Excuse lets a program print such a line: "disk" once its disk has refused something since the machine booted, "majority" once it has got
-	// something from so many nodes since it started that they are a majority with it.
+	// Excuse lets a program print such a line: "disk" once its disk has refused something since the machine booted, "majority" once it has heard
+	// from a majority of its group, itself included, since it started.
 	Excuse string `yaml:"excuse"`
 	// OneNode is the property that two nodes violate if both print such lines with the same texts in the groups of Match: "one leader a term".
 	OneNode string `yaml:"one_node"`
-
-	// Set by World.resolve.
-	path  string // of the rule in errors
-	group *Group // whose lines it applies to; nil for all
 }
 
 // Clients run a workload against the nodes, over HTTP or through a program.
@@ -184,6 +171,16 @@ type Clients struct {
 	Timeout time.Duration `yaml:"timeout"`
 }
 
+// Client is one that is written in Go, for tests: see Clients.Body. It speaks TCP, and HTTP by Do, and waits by the methods of its
+// tcp.Client.
+type Client struct {
+	*tcp.Client
+	Proc   *sim.Proc    // whose Op makes an operation of the history
+	Run    *harness.Run // whose Servers are the world's nodes, and whose QuietFrom is when all faults are over
+	Number int
+	Ops    []nemesis.Op // that the plan has for it, in order of time
+}
+
 // Request is how an operation is asked for. {key}, {value} and, for a cas, {old} are those of the operation.
 type Request struct {
 	Method, Path string
@@ -201,6 +198,17 @@ type Extract struct {
 	Regexp Pattern `yaml:"regexp"` // whose group is the value
 	// Optional takes a response without that field or match for an absent key. Otherwise it is an error in the world.
 	Optional bool `yaml:"optional"`
+}
+
+// Workload is a program that asks the cluster as its users do, over whatever protocol, from a machine that no fault strikes. It says
+// itself whether the answers were right: it ends with 0 if they were, and must end once all faults are over.
+type Workload struct {
+	Program string            `yaml:"program"` // as World.Program
+	Args    Words             `yaml:"args"`
+	Env     map[string]string `yaml:"env"`
+	// History, if set, is the model by which the Jepsen history that the program prints is checked, as for seedbed check.
+	History     string `yaml:"history"`
+	Consistency string `yaml:"consistency"` // of such a history
 }
 
 // Faults are those of a run, besides what every cluster must survive: crashes, pauses, partitions, and clocks and networks that are bad.
@@ -230,24 +238,5 @@ type Faults struct {
 	IgnoreSetup  bool          `yaml:"ignore_setup"`
 }
 
-// hosts are the nodes by name.
-func (w *World) hosts() map[string]sim.NodeID {
-	hosts := make(map[string]sim.NodeID, len(w.Nodes))
-	for i, n := range w.Nodes {
-		hosts[n.Name] = sim.NodeID(i + 1)
-	}
-	for _, s := range w.services {
-		for i, name := range s.Nodes {
-			hosts[name] = s.ids[i]
-		}
-	}
-	return hosts
-}
-
 // Pattern is a regular expression.
 type Pattern struct{ *regexp.Regexp }
-
-// names returns the name of each element of a list.
-func names[T any](list []T, name func(T) string) (all []string) {
-	return append(all, collect.Map(list, name)...) // nil if there are none
-}

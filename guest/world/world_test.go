@@ -18,11 +18,32 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/check/workload"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
+
+func mustResolve(w *World) *resolver {
+	r, err := resolve(w)
+	if err == nil {
+		err = r.readFiles()
+	}
+	if err != nil {
+		panic(err)
+	}
+	return r
+}
+
+// describeScenario compiles nothing.
+func describeScenario(w *World) *harness.Scenario { return mustResolve(w).cluster.Describe(w.Name) }
+
+func (w *World) faultSpace() nemesis.Space { return describeScenario(w).Space }
+
+// names returns the name of each element of a list, or nil if there are none.
+func names[T any](list []T, name func(T) string) (all []string) {
+	return append(all, collect.Map(list, name)...)
+}
 
 func TestWhatAWorldSaysReachesItsNodes(t *testing.T) {
 	folder := t.TempDir()
@@ -39,8 +60,7 @@ nodes:
 `), 0o644))
 	w, err := Read(filepath.Join(folder, "seedbed.yaml"))
 	require.NoError(t, err)
-	nodes, err := w.nodeOptions()
-	require.NoError(t, err)
+	nodes := mustResolve(w).cluster.NodeOptions()
 	require.Len(t, nodes, 2)
 	assert.Equal(t, []string{"kv", "-id", "first", "-at", "10.0.0.1:80", "-new", "a b"}, nodes[0].Args)
 	assert.Equal(t, []string{"LEVEL=debug", "WHO=first"}, nodes[0].Env)
@@ -158,15 +178,20 @@ func TestClientsLeaveAServerThatOnlyFails(t *testing.T) {
 
 // scenarioOfServers has servers in Go in place of the world's program, and no faults.
 func scenarioOfServers(w *World, servers func(sim.NodeID) sim.Node) *harness.Scenario {
-	w = w.resolve()
-	s := &harness.Scenario{Name: w.Name, Space: w.faultSpace(), Tail: tail, Judge: workload.Judge, Build: func(r *harness.Run) {
+	c := mustResolve(w).cluster
+	s := c.Describe(w.Name)
+	s.Evidence = nil // only that of the clients applies
+	c.Loads[0].Describe(s)
+	s.Build = func(r *harness.Run) {
 		r.AddServers(servers)
-		served := w.addClients(w.newRoster(r, make([][]*executable, len(w.Nodes))), nil, w.watchContacts(r))
+		clients := c.Loads[0].NewDriver(c.NewRun(r))
+		if clients.Start == nil {
+			return
+		}
+		served := clients.Start()
 		served.Budget = time.Minute
-		r.Liveness("clients are served", served)
-	}}
-	s.Evidence = w.stateClientEvidence()
-	s.Review = w.reviewSweep
+		r.Liveness(clients.Goal, served)
+	}
 	s.Space.Faults, s.Space.Budget = nil, nemesis.Budget{}
 	return s
 }
@@ -183,7 +208,7 @@ func TestFaultsThatOutlastTheOthersCanBeLeftOut(t *testing.T) {
 }
 
 func TestAClusterHasAllOfItsCalm(t *testing.T) {
-	w := &World{Name: "calm", Nodes: make([]Node, 3)}
+	w := &World{Name: "calm", Program: "-", Nodes: Count(3)}
 	w.Faults.Calm, w.Faults.Time = 30*time.Second, 5*time.Second
 	for seed := range uint64(20) {
 		p := w.faultSpace().Draw(seed + 1)
@@ -228,33 +253,6 @@ func TestWhoWaitsInVainIsToldOfAProgramThatDoesNotRun(t *testing.T) {
 	}
 }
 
-func TestWhatBelongsToOneNode(t *testing.T) {
-	match := Pattern{regexp.MustCompile(`leads (term \d+)|stands for (term \d+)`)}
-	w := &World{Name: "x", Program: "-", Nodes: Count(2), Output: []Line{{Match: match, OneNode: "one leader a term"}}}
-	w = w.resolve()
-	for said, want := range map[[2]string]checkers.Verdict{
-		{"n1 leads term 1", "n2 leads term 2"}:      checkers.Valid,
-		{"n1 leads term 1", "n2 leads term 1"}:      checkers.Invalid,
-		{"n1 leads term 1", "n2 stands for term 1"}: checkers.Invalid,
-		{"n1 leads term 1", "n2 hears of term 1"}:   checkers.Valid,
-	} {
-		s := &harness.Scenario{Name: "x", Space: w.faultSpace(), Tail: tail, Build: func(r *harness.Run) {
-			r.AddServers(func(id sim.NodeID) sim.Node {
-				return sim.Spawn(func(p *sim.Proc) {
-					for range 2 { // a node may repeat itself
-						w.handleOutputLine(&harness.Run{}, p, said[id-1])
-					}
-				})
-			})
-			w.watchOutput(&roster{world: w, run: r})
-		}}
-		p := s.Plan(1)
-		p.Faults = nil
-		r := s.Run(p, harness.Options{})
-		assert.Equal(t, want, r.Verdict, "%v: %s", said, r.Detail)
-	}
-}
-
 func TestAClientInGo(t *testing.T) {
 	w := &World{Name: "go", Program: "-", Nodes: Count(1)}
 	w.Clients.Body = func(c *Client) {
@@ -270,12 +268,8 @@ func TestAClientInGo(t *testing.T) {
 			c.Sleep(time.Second)
 		}
 	}
-	s := &harness.Scenario{Name: "go", Space: w.faultSpace(), Tail: tail, Linear: checkers.KVModel, Build: func(r *harness.Run) {
-		r.AddServers(serve(store{}, 1, nil))
-		served := w.addClientBodies(r)
-		served.Budget = time.Minute
-		r.Liveness("clients are served", served)
-	}}
+	s := scenarioOfServers(w, serve(store{}, 1, nil))
+	s.Linear = checkers.KVModel
 	p := s.Plan(1)
 	p.Faults = nil
 	result := s.Run(p, harness.Options{})

@@ -1,0 +1,198 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/placeholders"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/shellwords"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// Command is an executable with its arguments and environment: one version of a node, or the program of a load.
+type Command struct {
+	Source executable.Source
+	Fields executable.Fields
+	Args   []string // without argv[0]
+	Env    map[string]string
+	// Verify, if set, refuses a program that cannot play its part.
+	Verify func(p *guest.Program) error
+
+	program *program // set by Cluster.openPrograms
+}
+
+// program is an opened executable.
+type program struct {
+	*executable.Program
+	listening      guest.Options // the Env and Assert by which it reports assertions
+	completesSetup bool          // it can call SetupComplete
+}
+
+func (p *program) listen(o *guest.Options) {
+	o.Env = slices.Concat(o.Env, p.listening.Env) // a copy, since runs share the original
+	o.Assert = p.listening.Assert
+}
+
+func listVersions(nodes []*Node) []*Command {
+	return slices.Concat(collect.Map(nodes, func(n *Node) []*Command { return n.Versions })...)
+}
+
+// openPrograms opens each distinct source of the nodes once, and then that of each bystander, last first. The scenario's digest
+// depends on this order.
+func (c *Cluster) openPrograms(ctx context.Context, builder *executable.Builder) error {
+	opened := map[executable.Source]*program{}
+	for _, v := range listVersions(c.Nodes) {
+		v.program = opened[v.Source]
+		if err := v.open(ctx, builder); err != nil {
+			return err
+		}
+		opened[v.Source] = v.program
+	}
+	for _, b := range slices.Backward(c.Bystanders) {
+		if err := b.open(ctx, builder); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (cmd *Command) open(ctx context.Context, builder *executable.Builder) error {
+	if cmd.program == nil {
+		opened, err := builder.Open(ctx, cmd.Source, cmd.Fields)
+		if err != nil {
+			return err
+		}
+		cmd.program = &program{Program: opened, completesSetup: assertions.CanCompleteSetup(opened.Code)}
+		emitAssertions(opened.Code, &cmd.program.listening)
+	}
+	if cmd.Verify == nil {
+		return nil
+	}
+	return cmd.Verify(cmd.program.Code)
+}
+
+// launch is what the command line and the files of one start depend on.
+type launch struct {
+	id       sim.NodeID
+	version  int               // counted from 0
+	settings map[string]string // of the plan
+	// joinedWith are the members at the time that the node joined, itself included; nil for a founder. They stay the same at
+	// later starts: a node that crashed before it had written anything must bootstrap as it would have then.
+	joinedWith []sim.NodeID
+}
+
+// NodeOptions are what each node's program sees in its first version, with default settings.
+func (c *Cluster) NodeOptions() []guest.Options {
+	hosts, aliases := c.hosts(), c.aliases()
+	return collect.Map(c.Nodes, func(n *Node) guest.Options {
+		o := c.Machine
+		o.Name, o.Hosts, o.Aliases = n.Name, hosts, aliases
+		o.Memory = n.Group.Memory
+		o.Delay = n.Delay
+		o.Files = c.expandFiles(launch{id: n.ID})
+		o.Args, o.Env = c.expandLaunch(launch{id: n.ID})
+		return o
+	})
+}
+
+func (c *Cluster) expandFiles(l launch) map[string]string {
+	files, scope := map[string]string{}, c.scopeOf(l)
+	for name, text := range c.groupOf(l.id).Files {
+		files[name] = scope.Expand(text)
+	}
+	return files
+}
+
+func (c *Cluster) expandLaunch(l launch) (args, env []string) {
+	n, scope := c.Nodes[l.id-1], c.scopeOf(l)
+	args, env = c.ExpandCommand(n.Versions[l.version], scope.Expand)
+	if l.joinedWith != nil {
+		args = append(args, collect.Map(n.Group.SpareArgs, scope.Expand)...)
+	}
+	return args, env
+}
+
+// ExpandCommand returns a command's argv and environment, with their placeholders filled in by expand. The command's variables
+// override those of services, and an earlier service's those of a later one.
+func (c *Cluster) ExpandCommand(cmd *Command, expand func(text string) string) (args, env []string) {
+	variables := map[string]string{}
+	for _, s := range slices.Backward(c.Services) {
+		maps.Copy(variables, s.Env)
+	}
+	maps.Copy(variables, cmd.Env)
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		env = append(env, name+"="+expand(variables[name]))
+	}
+	return append([]string{cmd.Source.Name()}, collect.Map(cmd.Args, expand)...), env
+}
+
+// Scope returns the placeholders of a founder, with a plan's settings, or with the defaults if these are nil.
+func (c *Cluster) Scope(id sim.NodeID, settings map[string]string) placeholders.Scope {
+	return c.scopeOf(launch{id: id, settings: settings})
+}
+
+// scopeOf returns the placeholders of a node.
+func (c *Cluster) scopeOf(l launch) placeholders.Scope {
+	return placeholders.Scope{
+		Value: func(name string) (string, bool) {
+			switch {
+			case name == "name":
+				return c.Nodes[l.id-1].Name, true
+			case name == "address":
+				return guest.Address(l.id), true
+			case c.Plain:
+				return "", false
+			case name == "index":
+				return strconv.Itoa(1 + slices.Index(c.groupOf(l.id).IDs(), l.id)), true
+			case c.Settings[name] == nil:
+				return "", false
+			}
+			if value, drawn := l.settings[name]; drawn {
+				return value, true
+			}
+			return c.Settings[name].defaultValue(), true
+		},
+		List: func(name string) (items []placeholders.Scope, ok bool) {
+			if items = c.listServiceNodes(name); items != nil {
+				return items, true
+			}
+			ids, ok := c.listNodes(l, name)
+			for _, id := range ids {
+				items = append(items, c.Scope(id, l.settings))
+			}
+			return items, ok
+		},
+	}
+}
+
+// listNodes returns the nodes of {name:template}.
+func (c *Cluster) listNodes(l launch, name string) (ids []sim.NodeID, ok bool) {
+	members := l.joinedWith
+	if members == nil {
+		members = c.groupOf(l.id).Founders
+	}
+	switch i := slices.IndexFunc(c.Groups, func(g *Group) bool { return g.Name == name }); {
+	case name == "members":
+		return members, true
+	case name == "peers":
+		return slices.DeleteFunc(slices.Clone(members), func(id sim.NodeID) bool { return id == l.id }), true
+	case name != "" && i >= 0:
+		return c.Groups[i].Founders, true
+	}
+	return nil, false
+}
+
+// FormatCommandLine shows arguments as a shell would take them. The program "." goes by the name of its directory.
+func (c *Cluster) FormatCommandLine(args []string) string {
+	if dir, err := filepath.Abs(c.Dir); err == nil && args[0] == "." {
+		args = append([]string{filepath.Base(dir)}, args[1:]...)
+	}
+	return shellwords.Join(args)
+}

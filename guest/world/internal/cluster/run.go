@@ -1,0 +1,163 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// Load is a source of requests to a cluster, with the checks of their results. Package load has one for each form that a spec can
+// declare. Concurrent runs share a Load, so the state of a run belongs in its Driver.
+type Load interface {
+	// ShapeSpace sets the clients and operations of plans. It sees the default faults, before the spec has changed them.
+	ShapeSpace(s *nemesis.Space)
+	// Describe adds the load's evidence and final checks to a scenario.
+	Describe(s *harness.Scenario)
+	// NewDriver is called once in each run, before any machine is added.
+	NewDriver(r *Run) Driver
+}
+
+// Driver is a Load in one run. Each function may be nil.
+type Driver struct {
+	// ConfigureNode edits the options of a node just before it is added.
+	ConfigureNode func(n *Node, o *guest.Options)
+	// Start adds the load's machines, after nodes and services. It returns the wait for the liveness property Goal.
+	Start func() harness.Progress
+	Goal  string
+	// Judge checks the finished run, if Describe has made JudgeDrivers the scenario's Judge.
+	Judge func()
+}
+
+// Run is a cluster in one run.
+type Run struct {
+	*harness.Run
+	*roster
+	// CountContact records that two nodes have communicated.
+	CountContact func(a, b sim.NodeID)
+
+	loopback loopbackLog
+}
+
+// NewRun returns the cluster in a run that has no machines yet.
+func (c *Cluster) NewRun(r *harness.Run) *Run {
+	return &Run{Run: r, CountContact: c.watchContacts(r), roster: c.newRoster(r), loopback: loopbackLog{run: r}}
+}
+
+// build adds all machines and checks. Their order decides the ids of machines and the order of simultaneous steps, and so the hash.
+func (r *Run) build(nodes []guest.Options) {
+	c := r.cluster
+	for _, v := range listVersions(c.Nodes) {
+		expectAssertions(r.Run, v.program.Assertions)
+	}
+	watchAssertions(r.Run)
+	countSettings(r.Run, c.UsedSettings)
+	drivers := collect.Map(c.Loads, func(l Load) Driver { return l.NewDriver(r) })
+	for i, o := range nodes {
+		r.addNode(&r.nodes[i], o, drivers)
+	}
+	running := watchPrograms(r.roster, c.watchOutput(r.roster))
+	if c.awaitsSetup() {
+		r.awaitSetup(running)
+	}
+	var waits openWaits
+	await := func(name string, wait harness.Progress) {
+		r.Liveness(name, r.WithDeadline(r.loopback.annotate(waits.track(withCause(running, wait)))))
+	}
+	r.Liveness("all programs run", r.WithDeadline(r.loopback.annotate(r.awaitStability(waits.track(running)))))
+	c.startServices(r.Run, func(name string, wait harness.Progress) {
+		r.Liveness(name, r.WithDeadline(withCause(running, waits.postpone(wait))))
+	})
+	for _, d := range drivers {
+		if d.Start != nil {
+			await(d.Goal, d.Start())
+		}
+		if d.Judge != nil {
+			stateOf(r.Run).judges = append(stateOf(r.Run).judges, d.Judge)
+		}
+	}
+	if len(c.Operators) > 0 {
+		changes := r.addOperators()
+		if slices.ContainsFunc(slices.Collect(maps.Values(c.Operators)), Action.ChangesMembership) {
+			await("membership changes complete", afterChanges(changes, running))
+		}
+	}
+}
+
+func (r *Run) addNode(n *nodeState, o guest.Options, drivers []Driver) {
+	n.Versions[0].program.listen(&o)
+	o.Contact = func(peer sim.NodeID) { r.CountContact(n.ID, peer) }
+	o.Preemption = preemptNode(r.Run, n.Node)
+	o.AssertOpened = countHeardSDKs(r.Run, n.Versions...)
+	o.Event = newEventReporter(r.Run, n.ID)
+	o.LoopbackOnly = func(port uint16) { r.loopback.add(n.ID, port) }
+	o.Line = func(env sim.Env, line string) {
+		n.recordLine(r.Run, line)
+		r.matchReadiness(n, line)
+		r.HandleOutputLine(env, line)
+	}
+	for _, d := range drivers {
+		if d.ConfigureNode != nil {
+			d.ConfigureNode(n.Node, &o)
+		}
+	}
+	if !n.Group.RunsLoad && r.cluster.ChangesPerRun() {
+		r.supervise(n, &o)
+	}
+	n.command = r.cluster.FormatCommandLine(o.Args)
+	r.World.Add(n.Versions[0].program.Code.Nodes(o))
+	r.probeReadiness(n)
+}
+
+// StartBystander adds a bystander's machine. configure sets its command line; Env already has the variables by which
+// the program reports assertions.
+func (r *Run) StartBystander(b *Bystander, configure func(id sim.NodeID, o *guest.Options)) sim.NodeID {
+	c := r.cluster
+	expectAssertions(r.Run, b.program.Assertions)
+	o := guest.Options{
+		Name: b.Name, Hosts: c.hosts(), Aliases: c.aliases(), Memory: c.Machine.Memory, Limits: c.Machine.Limits,
+		AssertOpened: countHeardSDKs(r.Run, b.Command), Line: r.HandleOutputLine,
+	}
+	b.program.listen(&o)
+	if b.Autonomous {
+		o.Preemption = preemptexec.NewNode(newPreemptionConfig(r.Run, b.Name)) // without holds, which are faults
+	}
+	configure(sim.NodeID(r.World.Nodes()+1), &o)
+	return r.AddBystander(b.program.Code.Nodes(o))
+}
+
+// CountLoadContacts returns the guest.Options.Contact of a load's program, which counts a coverage point.
+func (r *Run) CountLoadContacts(point string) func(peer sim.NodeID) {
+	count := r.Situation(point)
+	return func(peer sim.NodeID) {
+		count()
+		countServiceContact(r.Run, peer)
+	}
+}
+
+// runState is the harness.Run.State of a run with services or a Driver.Judge. Other runs leave that field to the user.
+type runState struct {
+	services []runningService
+	judges   []func()
+}
+
+func stateOf(r *harness.Run) *runState {
+	state, ok := r.State.(*runState)
+	if !ok {
+		state = &runState{}
+		r.State = state
+	}
+	return state
+}
+
+// JudgeDrivers is the scenario's Judge if a load has a Driver.Judge.
+func JudgeDrivers(r *harness.Run) {
+	for _, judge := range stateOf(r).judges {
+		judge()
+	}
+}

@@ -1,0 +1,106 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
+	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
+)
+
+// Scenario compiles the cluster's programs, and returns it as a scenario of this name.
+func (c *Cluster) Scenario(ctx context.Context, name string, builder *executable.Builder) (*harness.Scenario, error) {
+	if err := c.openPrograms(ctx, builder); err != nil {
+		return nil, err
+	}
+	nodes := c.NodeOptions()
+	for _, o := range nodes {
+		fmt.Fprintf(builder.Digest, "%q", o.Files) // in the order of the keys
+	}
+	s := c.Describe(name)
+	s.Digest = fmt.Sprintf("%x", builder.Digest.Sum(nil)[:6])
+	s.Programs = builder.Provenance
+	c.describeAssertions(s)
+	s.Build = func(r *harness.Run) { c.NewRun(r).build(nodes) }
+	if c.Machine.POSIX {
+		s.Annotate = c.compareWithExt4(*s, slices.Clone(nodes))
+	}
+	runlog.AnnotateFailures(s)
+	annotateHangs(s)
+	return s, nil
+}
+
+// Describe returns the part of the scenario that needs no compiled program: its plans, its evidence and its final checks.
+func (c *Cluster) Describe(name string) *harness.Scenario {
+	s := &harness.Scenario{
+		Name: name, Doc: c.Doc, Space: c.faultSpace(), Fits: c.checkPlan, Tail: tail, Memory: shared,
+		Facts: []string{"Started", "Ended"}, Events: programEvents, Tripwires: c.tripwires(), Review: c.reviewSweep,
+		// Each part of a spec that could go unexercised states its evidence: see TestEveryFieldStatesItsEvidence.
+		Evidence: slices.Concat(c.stateContactEvidence(), c.stateRuleEvidence(), c.stateActionEvidence()),
+	}
+	if !c.Plain || slices.ContainsFunc(c.Bystanders, func(b *Bystander) bool { return !b.Autonomous }) {
+		s.Names = c.nameMachines
+	}
+	for _, l := range c.Loads {
+		l.Describe(s)
+	}
+	s.Evidence = slices.Concat(s.Evidence, c.stateServiceEvidence(), c.stateUpgradeEvidence(), c.stateSettingEvidence())
+	c.extendWithServices(s)
+	c.addPreemption(&s.Space)
+	return s
+}
+
+// shared is enough for the machine code of programs, and for their snapshots.
+const shared = 1 << 30
+
+// tail is the quiet time in which clients ask for the last time.
+const tail = 10 * time.Second
+
+// otherRootSeeds is how many more times a plan is tried under ext4's rules. Other rules change the timing of a run, so a bug that
+// does not depend on them may be missed by chance.
+const otherRootSeeds = 4
+
+// compareWithExt4 returns the Annotate of a scenario with POSIX's rules. It takes copies of the scenario and of the nodes' options.
+func (c *Cluster) compareWithExt4(ext4 harness.Scenario, nodes []guest.Options) func(failed *harness.Result) string {
+	for i := range nodes {
+		nodes[i].POSIX = false
+	}
+	ext4.Build = func(r *harness.Run) { c.NewRun(r).build(nodes) }
+	return func(failed *harness.Result) string {
+		if failed.Contents.Get("crashes") == 0 {
+			return "also fails under ext4: no machine crashed, so the durability rules did not matter"
+		}
+		plan := failed.Plan
+		for other := range uint64(1 + otherRootSeeds) {
+			plan.Seed = failed.Plan.Seed + other
+			r := ext4.Run(plan, harness.Options{})
+			switch {
+			case r.Verdict != checkers.Invalid || r.Signature() != failed.Signature():
+			case other == 0:
+				return "also fails under ext4"
+			default:
+				return fmt.Sprintf("also fails under ext4, with %d as the plan's seed", plan.Seed)
+			}
+		}
+		return fmt.Sprintf("needs POSIX's rules: a directory was not synced (%d runs of this plan under ext4 did not fail this way)", 1+otherRootSeeds)
+	}
+}
+
+// annotateHangs adds the goroutines that matter to a scenario's notes on failures.
+func annotateHangs(s *harness.Scenario) {
+	earlier := s.Annotate
+	s.Annotate = func(failed *harness.Result) string {
+		note := ""
+		if earlier != nil {
+			note = earlier(failed)
+		}
+		return strings.TrimSpace(note + "\n" + stacks.Annotate(s, failed))
+	}
+}
