@@ -10,7 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/host/cache"
+	"github.com/seedbed-sim/seedbed/internal/commands/cachecmd"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/studies"
 )
@@ -30,7 +30,7 @@ func MainWith(campaign, worker RunFunc) {
 			{Name: "build", Short: "Compile a Go program for simulated nodes.", Run: runBuild},
 			{Name: "try", Short: "Check that a Go program runs on a node, or that a spec notices sabotage.", Run: runTry},
 			{Name: "test", Short: "Run Go tests on a simulated machine, once per seed.", Run: runTest},
-			{Name: "cache", Short: cache.Summary, Run: cache.Run},
+			{Name: "cache", Short: cachecmd.Summary, Run: cachecmd.Run},
 			{Name: "campaign", Short: "Run a long sweep on many machines.", Run: campaign},
 			{Name: "worker", Short: "Run seeds for a campaign.", Run: worker},
 		},

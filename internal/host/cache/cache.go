@@ -121,8 +121,40 @@ func (c Cache) Trim() {
 	}
 }
 
-// clean evicts every entry that is not pinned.
-func (c Cache) clean() (removed, pinned []usage, err error) {
+// Report describes the contents. Its JSON form is the output of the command cache.
+type Report struct {
+	Dir              string `json:"dir"`
+	Bytes            int64  `json:"bytes"`
+	LimitBytes       int64  `json:"limit_bytes"`
+	Programs         int    `json:"programs"`
+	ProgramBytes     int64  `json:"program_bytes"`
+	MachineCodeBytes int64  `json:"machine_code_bytes"`
+	RemovedBytes     int64  `json:"removed_bytes"`
+}
+
+func (c Cache) summarize(entries, removed []usage) Report {
+	r := Report{Dir: c.Dir, Bytes: totalBytes(entries), LimitBytes: c.LimitBytes, RemovedBytes: totalBytes(removed)}
+	for _, e := range entries {
+		switch e.area {
+		case Programs:
+			r.Programs++
+			r.ProgramBytes += e.bytes
+		case MachineCode:
+			r.MachineCodeBytes += e.bytes
+		}
+	}
+	return r
+}
+
+// Measure reports the size of the entries.
+func (c Cache) Measure() (Report, error) {
+	entries, err := c.list()
+	return c.summarize(entries, nil), err
+}
+
+// Clean evicts every entry that is not pinned.
+func (c Cache) Clean() (Report, error) {
+	var removed, pinned []usage
 	entries, err := c.list()
 	for _, e := range entries {
 		switch gone, failed := e.evict(); {
@@ -134,7 +166,7 @@ func (c Cache) clean() (removed, pinned []usage, err error) {
 			pinned = append(pinned, e)
 		}
 	}
-	return removed, pinned, err
+	return c.summarize(pinned, removed), err
 }
 
 // usage describes an entry at the time it was listed.

@@ -1,4 +1,5 @@
-package cache
+// Package cachecmd is the command cache.
+package cachecmd
 
 import (
 	"encoding/json"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
 )
 
 // Summary describes the command cache in one line.
@@ -23,16 +25,8 @@ Environment:
   SEEDBED_CACHE        the directory; by default seedbed in the user's cache directory
   SEEDBED_CACHE_SIZE   the limit, such as 500MB or 8GiB; by default 4GiB`
 
-// report is what the command prints, as JSON or as a table.
-type report struct {
-	Dir              string `json:"dir"`
-	Bytes            int64  `json:"bytes"`
-	LimitBytes       int64  `json:"limit_bytes"`
-	Programs         int    `json:"programs"`
-	ProgramBytes     int64  `json:"program_bytes"`
-	MachineCodeBytes int64  `json:"machine_code_bytes"`
-	RemovedBytes     int64  `json:"removed_bytes"`
-}
+// report prints itself as JSON or as a table.
+type report cache.Report
 
 // Run is the command cache.
 func Run(args []string, stdout, stderr io.Writer) (code int, err error) {
@@ -54,45 +48,30 @@ func Run(args []string, stdout, stderr io.Writer) (code int, err error) {
 }
 
 func runAction(action string, asJSON bool, stdout io.Writer) error {
-	c, err := Default()
+	c, err := cache.Default()
 	if err != nil {
 		return err
 	}
-	var removed, entries []usage
+	perform := c.Measure
 	write := report.writeTable
 	switch action {
 	case "":
-		entries, err = c.list()
 	case "dir":
-		entries, err = c.list()
 		write = report.writeDir
 	case "clean":
-		removed, entries, err = c.clean()
+		perform = c.Clean
 		write = report.writeRemoved
 	default:
-		err = fmt.Errorf("unknown argument %q: write cache, cache dir or cache clean", action)
+		return fmt.Errorf("unknown argument %q: write cache, cache dir or cache clean", action)
 	}
+	result, err := perform()
 	if err != nil {
 		return err
 	}
 	if asJSON {
 		write = report.writeJSON
 	}
-	return write(c.summarize(entries, removed), stdout)
-}
-
-func (c Cache) summarize(entries, removed []usage) report {
-	r := report{Dir: c.Dir, Bytes: totalBytes(entries), LimitBytes: c.LimitBytes, RemovedBytes: totalBytes(removed)}
-	for _, e := range entries {
-		switch e.area {
-		case Programs:
-			r.Programs++
-			r.ProgramBytes += e.bytes
-		case MachineCode:
-			r.MachineCodeBytes += e.bytes
-		}
-	}
-	return r
+	return write(report(result), stdout)
 }
 
 func (r report) writeJSON(w io.Writer) error { return json.NewEncoder(w).Encode(r) }
