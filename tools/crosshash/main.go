@@ -57,13 +57,6 @@ func main() {
 // catalogue has the scenarios that are run.
 var catalogue = scenarios.Catalogue().All()
 
-// worlds makes scenarios of files that describe real programs. Only a build with the tag guests can: see worlds.go.
-var worlds = func(files []string) []*harness.Scenario {
-	fmt.Fprintf(os.Stderr, "crosshash: %s: this was built without -tags guests\n", files[0])
-	os.Exit(2)
-	return nil
-}
-
 // violation is the line of a run that is not valid, if there is one.
 var violation atomic.Pointer[string]
 

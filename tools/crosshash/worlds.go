@@ -12,23 +12,22 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 )
 
-func init() {
-	worlds = func(files []string) (list []*harness.Scenario) {
-		for _, file := range files {
-			file, programs, _ := strings.Cut(file, ",") // which are compiled already
-			w, err := world.Read(file)
-			if err == nil {
-				w.Program, w.Workload.Program, _ = strings.Cut(programs, ",")
-				var s *harness.Scenario
-				if s, err = w.Scenario(context.Background(), os.Stderr); err == nil {
-					list = append(list, s)
-				}
-			}
-			if err != nil {
-				fmt.Fprintln(os.Stderr, "crosshash:", err)
-				os.Exit(2)
+// worlds makes scenarios of cluster specs.
+func worlds(files []string) (list []*harness.Scenario) {
+	for _, file := range files {
+		file, programs, _ := strings.Cut(file, ",") // which are compiled already
+		w, err := world.Read(file)
+		if err == nil {
+			w.Program, w.Workload.Program, _ = strings.Cut(programs, ",")
+			var s *harness.Scenario
+			if s, err = w.Scenario(context.Background(), os.Stderr); err == nil {
+				list = append(list, s)
 			}
 		}
-		return list
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "crosshash:", err)
+			os.Exit(2)
+		}
 	}
+	return list
 }

@@ -46,7 +46,7 @@ func decode(up, down *stream, port uint16) *decoder {
 	case bytes.HasPrefix(up.data, []byte("*")):
 		d.decodeRESP()
 	case bytes.HasPrefix(up.data, []byte{0}): // the high byte of a size
-		d.decodeKafka()
+		d.decodeKafka(findKafkaDescriber())
 	default:
 		d.decodeHTTP1()
 	}

@@ -1,15 +1,33 @@
 package wire
 
-import "encoding/binary"
+import (
+	"encoding/binary"
 
-// DescribeKafka labels a request of Kafka's protocol and its response, which may be nil. Frames come without their sizes. The labels
-// are empty if the request is not Kafka's. The Kafka service sets it, so that binaries with only models need not link the codec.
-var DescribeKafka func(requestFrame, responseFrame []byte) (request, response string)
+	"github.com/seedbed-sim/seedbed/guest/service"
+)
+
+// KafkaDescriber is a service's configuration that can label Kafka's protocol. Importing the codec instead would add franz-go to
+// the go.mod of every module that only tests models.
+type KafkaDescriber interface {
+	// DescribeKafka labels a request and its response, which may be nil. Frames come without their sizes. The labels are empty if
+	// the request is not Kafka's.
+	DescribeKafka(requestFrame, responseFrame []byte) (request, response string)
+}
+
+// findKafkaDescriber returns nil in a binary without the Kafka service.
+func findKafkaDescriber() KafkaDescriber {
+	for _, kind := range service.Kinds() {
+		if describer, ok := kind.NewConfig().(KafkaDescriber); ok {
+			return describer
+		}
+	}
+	return nil
+}
 
 // decodeKafka pairs requests and responses by their correlation IDs, since a Produce may get no response.
-func (d *decoder) decodeKafka() {
+func (d *decoder) decodeKafka(describer KafkaDescriber) {
 	const idBytes, requestIDAt, minRequest = 4, 4, 10
-	for DescribeKafka != nil {
+	for describer != nil {
 		request, requestAt := d.up.peekFrame()
 		if len(request) < minRequest {
 			return
@@ -18,7 +36,7 @@ func (d *decoder) decodeKafka() {
 		if len(response) < idBytes || [idBytes]byte(response) != [idBytes]byte(request[requestIDAt:]) {
 			response = nil
 		}
-		asked, answered := DescribeKafka(request, response)
+		asked, answered := describer.DescribeKafka(request, response)
 		if asked == "" {
 			return
 		}

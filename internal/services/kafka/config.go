@@ -17,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
-	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 )
 
@@ -26,7 +25,6 @@ func init() {
 		Name: "kafka", Doc: "A Kafka cluster. Programs find its brokers in KAFKA_BROKERS.", Faults: ownFaults,
 		NewConfig: func() service.Config { return defaultConfig() },
 	})
-	wire.DescribeKafka = describeFrames
 }
 
 func defaultConfig() *config { return &config{Brokers: 3, Fsync: true, TransactionVersion: 2} }

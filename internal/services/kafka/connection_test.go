@@ -68,7 +68,7 @@ func TestRequestsAreServedInOrderHoweverTheyArrive(t *testing.T) {
 		frame, err := cutFrame(p.output)
 		require.NoError(t, err)
 		assert.Len(t, p.output, sizeBytes+len(frame), "acks=0 has no response")
-		request, response := describeFrames(encodeRequest(poll)[sizeBytes:], frame)
+		request, response := defaultConfig().DescribeKafka(encodeRequest(poll)[sizeBytes:], frame)
 		assert.Equal(t, "Fetch a-0@0: no records", request+": "+response)
 		assert.Equal(t, []string{"records a-0@0"}, describeResponse(p.call(poll)))
 	})
@@ -125,7 +125,7 @@ func FuzzConnection(f *testing.F) {
 		runCluster(t, smallConfig(), func(c *testCluster) {
 			c.connect(1).write(frame)
 			c.connect(1).write(withSize(frame))
-			describeFrames(frame, frame)
+			defaultConfig().DescribeKafka(frame, frame)
 			require.Equal(t, model.None, findError(c.connect(1).call(produce("a", "x"))))
 		})
 	})

@@ -10,8 +10,8 @@ import (
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 )
 
-// describeFrames is wire.DescribeKafka.
-func describeFrames(requestFrame, responseFrame []byte) (request, response string) {
+// DescribeKafka implements wire.KafkaDescriber.
+func (*config) DescribeKafka(requestFrame, responseFrame []byte) (request, response string) {
 	q, err := decodeRequest(requestFrame)
 	if err != nil || q.body == nil {
 		return "", ""
