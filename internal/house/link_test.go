@@ -17,7 +17,8 @@ func TestNobodyCompilesWhatOnlyToolsNeed(t *testing.T) {
 	for _, test := range []struct{ packages, never string }{
 		{"harness", module + "models/ " + module + "scenarios"},
 		{"harness sim checkers", "gonum.org/ github.com/chromedp/ go/types golang.org/x/tools/ net/http github.com/tetratelabs/"},
-		{"cli simtest", "github.com/chromedp/ github.com/tetratelabs/"},
+		{"cli simtest", "github.com/chromedp/ github.com/tetratelabs/ github.com/twmb/"},
+		{"guest/world simtest", "github.com/spf13/ gonum.org/"},
 		{"cli", "go/types"},
 		{"cmd/seedbed", "github.com/stretchr/ github.com/chromedp/ github.com/nats-io/"},
 	} {

@@ -93,6 +93,7 @@ func decodeRecords(data []byte, firstTimestamp int64) (records []model.Record) {
 
 var errInflated = errors.New("the records are too large")
 
+//seedbed:ok sync all runs share the decoder, and DecodeAll keeps no state between calls
 var sharedZstd = sync.OnceValue(func() *zstd.Decoder {
 	d, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxInflatedBytes)) // the options are valid
 	return d

@@ -1,5 +1,7 @@
 package s3
 
+//seedbed:ok-file environment net/http only parses and formats bytes here
+
 import (
 	"bufio"
 	"bytes"
