@@ -10,3 +10,8 @@ linters:
     presets: [std-error-handling, comments]
     rules:
       - {path: guest/internal/linux/, text: var-naming} # the constants have Linux's names
+      # These released names expose internal types. They are deprecated for users, and still connect our packages.
+      - {linters: [staticcheck], text: "SA1019: .* is deprecated: For seedbed's own use"}
+      # The wrappers return WASI's error numbers, and wiretest cannot import guest/internal.
+      - path: ^(guest/(files|tcp|udp)/|guest/service/server_test|internal/inspect/wire/wiretest/)
+        text: 'SA1019: .*/guest/(files|udp|wasi)"? is deprecated'

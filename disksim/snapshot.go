@@ -9,6 +9,8 @@ import (
 )
 
 // Control is the interface of seedbed's exhaustive searches, and of no use to models and tests.
+//
+// Deprecated: For seedbed's own use. Search crash states with the crashes command.
 func (d *Disk) Control() searchhook.Disk { return controller{d} }
 
 type controller struct{ disk *Disk }

@@ -33,6 +33,8 @@ type Options struct {
 	Busy int
 	// Preemption is set by packages guest/world and guest/suite, for one node in one run. With nil, goroutines switch
 	// only when they block or their time slice ends.
+	//
+	// Deprecated: For seedbed's own use. A cluster spec enables preemption unless it sets no_preemption.
 	Preemption *preemptexec.Node
 	// Delay is how long after the first boot the program starts.
 	Delay time.Duration

@@ -29,6 +29,8 @@ type Run struct {
 	// Operator, which Build may set, carries out the faults that only the scenario can: see nemesis.Stage.
 	Operator nemesis.Operator
 	// SwitchLog, unless nil, is where real programs record their goroutine switches for Shrink.
+	//
+	// Deprecated: For seedbed's own use. A shrunk plan lists the switches that its failure needs.
 	SwitchLog *preemptplan.Log
 
 	roles     nemesis.Roles

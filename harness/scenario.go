@@ -35,8 +35,12 @@ type Scenario struct {
 	// for a model. Results with different digests are not merged, and a campaign rechecks its findings when it changes.
 	Digest string
 	// Programs are the real programs that were compiled for it, for bug reports.
+	//
+	// Deprecated: For seedbed's own use. Digest identifies the programs.
 	Programs []provenance.Program
 	// Instrument compiles them again with coverage counters, and returns a Build that runs those copies. It is nil for a model.
+	//
+	// Deprecated: For seedbed's own use. Measure coverage with "seedbed sweep --coverprofile".
 	Instrument func(context.Context, *codecover.Counters) (func(*Run), error)
 
 	// Anomaly is empty for a model that is meant to be right. A demonstration names the property that must be found

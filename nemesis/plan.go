@@ -43,6 +43,8 @@ type Plan struct {
 	// Settings are values that the scenario gives a meaning, such as a flag of a program. One that is left out has its default.
 	Settings map[string]string
 	// Preemption says when the goroutines of real programs are preempted; nil means only at the end of a time slice.
+	//
+	// Deprecated: For seedbed's own use. Edit the plan's JSON form, which keeps this field.
 	Preemption *preemptplan.Schedule
 	// Core is what is healed in the end, in order; empty means all nodes. It must be enough for progress: a quorum.
 	Core   []sim.NodeID

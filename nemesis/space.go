@@ -65,6 +65,8 @@ type Space struct {
 	// Groups divide a cluster of a fixed size into parts with their own fault tolerance. Most spaces have none.
 	Groups []Group
 	// Preemption has the goroutine schedules of real programs. Draw takes them from the seed; Generator has none.
+	//
+	// Deprecated: For seedbed's own use. A cluster spec enables preemption unless it sets no_preemption.
 	Preemption preemptplan.Space
 
 	// Extend, if not nil, adds to a plan what cannot be drawn one fault at a time: settings, or the steps of a rolling upgrade.

@@ -32,7 +32,10 @@ type About struct {
 	Values   []Value    `json:"values,omitempty"` // that the violation names, in the order of its text; of a long run none
 	Served   bool       `json:"served,omitempty"` // the trace is at trace, and answers to ranges; its story is at story, and that of any value at value?of=VALUE
 
-	Chance *chance.Curve `json:"chance,omitempty"` // of the failure over time, if the explain command has measured it
+	// Chance is that of the failure over time, if the explain command has measured it.
+	//
+	// Deprecated: For seedbed's own use. The explain command prints the curve.
+	Chance *chance.Curve `json:"chance,omitempty"`
 }
 
 // Describe is what a trace itself tells about its run.

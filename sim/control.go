@@ -6,6 +6,8 @@ import (
 )
 
 // Control is the interface of seedbed's exhaustive searches, and of no use to models and tests.
+//
+// Deprecated: For seedbed's own use. Search schedules with the explore command.
 func (w *World) Control() searchhook.World[NodeID] {
 	if w.control == nil {
 		w.control = &controller{w: w}

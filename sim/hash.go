@@ -50,7 +50,8 @@ var cameFrom = map[string]string{
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster": "github.com/seedbed-sim/seedbed/guest/world",
 	"github.com/seedbed-sim/seedbed/guest/world/internal/load":    "github.com/seedbed-sim/seedbed/guest/world",
 
-	"github.com/seedbed-sim/seedbed/internal/check/topic":          "github.com/seedbed-sim/seedbed/internal/topic",
+	// A move needs an entry only if a type is the dynamic type of a hashed value: the types of fields do not count, and traces omit
+	// packages. These three have clients' operations, the fact Preempted, and the faults of searches.
 	"github.com/seedbed-sim/seedbed/internal/check/workload":       "github.com/seedbed-sim/seedbed/internal/workload",
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan": "github.com/seedbed-sim/seedbed/internal/preempt",
 	"github.com/seedbed-sim/seedbed/internal/search/searchfault":   "github.com/seedbed-sim/seedbed/internal/scripted",

@@ -6,6 +6,8 @@ import (
 )
 
 // ObserveFile adds a file operation of a real program, or its loss in a crash, to the last step. The engine calls it.
+//
+// Deprecated: For seedbed's own use. A Recorder that is a world's Observer gets these events by itself.
 func (r *Recorder) ObserveFile(id sim.NodeID, e fileop.Event) {
 	left := r.fileEvents.Take(e)
 	if left < 0 {

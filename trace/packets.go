@@ -61,7 +61,8 @@ func (t *Writer) writePackets(c *capture) {
 }
 
 // Packets returns the TCP and UDP packets that real programs exchanged, in the order of their steps. Runs of models have none.
-// Their type is internal: other programs get them from the export format pcapng.
+//
+// Deprecated: For seedbed's own use. Export the trace as pcapng.
 func (t *Reader) Packets() ([]packet.Packet, error) {
 	var all []packet.Packet
 	previous := int64(0)

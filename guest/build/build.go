@@ -35,7 +35,10 @@ type Options struct {
 	Tests   bool      // build the program that runs the package's tests, as "go test -c" does
 	Stderr  io.Writer // gets what the go command reports while it works, such as downloads; nil: nobody
 
-	Counters *codecover.Counters // instrument the program for code coverage; may be nil
+	// Counters, unless nil, instrument the program for code coverage.
+	//
+	// Deprecated: For seedbed's own use. Measure coverage with "seedbed sweep --coverprofile".
+	Counters *codecover.Counters
 }
 
 // A Program is one that Build has made.
@@ -51,7 +54,10 @@ type Program struct {
 	Tripwires     []Assertion // that no run needs to reach
 	Deviations    []Obstacle  // packages that are built otherwise than in production
 
-	Modules []provenance.Module // of its packages
+	// Modules are those of its packages.
+	//
+	// Deprecated: For seedbed's own use. "go list -deps" reports the same modules.
+	Modules []provenance.Module
 }
 
 // Build compiles a program. If it cannot be compiled, the error is a [ReleaseError], a list of [Obstacles], or what the go

@@ -7,7 +7,7 @@ import (
 	"os"
 	"regexp"
 
-	"github.com/seedbed-sim/seedbed/guest/wasm"
+	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
 )
 
 // linkedProgram tells which source lines and strings survived the compiler's and the linker's removal of dead code.

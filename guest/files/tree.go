@@ -5,6 +5,8 @@
 //
 // The disk has a file for each file and for each folder: "a/b" for a file, "a/b/" for a folder, and "a/b//" for a Unix socket. So
 // whoever looks at the disk sees the names that the program gave.
+//
+// Deprecated: Real programs get their files from package guest. In a model, use [sim.Disk].
 package files
 
 import (

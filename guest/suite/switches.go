@@ -39,6 +39,8 @@ func isolateTests(w *sim.World, seed uint64, preemption *preemptexec.Node) func(
 
 // ShrinkSchedule reruns the tests to find the goroutine switches that one of a run's failures needs. It returns nil if
 // the failure needs none, and the seed's strategy if it finds no short list.
+//
+// Deprecated: For seedbed's own use. The test command shrinks the schedule of a failure.
 func (s *Suite) ShrinkSchedule(r *Run, f Failure) *preemptplan.Schedule {
 	schedule := s.drawSchedule(r.Seed)
 	if schedule == nil {

@@ -2,6 +2,8 @@
 //
 // A datagram arrives whole or not at all, and its receiver may read less of it than there is. What a node sends to itself arrives at
 // once. Nobody answers at addresses that no node has, which is no error: whoever sends a datagram does not learn what came of it.
+//
+// Deprecated: Real programs get UDP from package guest. In a model, use the Send method of [sim.Env].
 package udp
 
 import (

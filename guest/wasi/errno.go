@@ -1,4 +1,7 @@
 // Package wasi has the error numbers that programs compiled for wasip1 understand: those of snapshot preview 1.
+//
+// Deprecated: Real programs get Linux's error numbers, as in package syscall. Use this package only to compare the errors of
+// guest/tcp, guest/udp and guest/files.
 package wasi
 
 import "fmt"

@@ -1,4 +1,6 @@
 // Package wasm reads the WebAssembly of Go programs, and optimizes it for wazero. Package guest does both by itself.
+//
+// Deprecated: Use package guest, which optimizes each program that it loads.
 package wasm
 
 import "github.com/seedbed-sim/seedbed/guest/internal/wasm"

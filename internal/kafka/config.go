@@ -79,6 +79,8 @@ func (t Topic) withDefaults(brokers int) Topic {
 const MaxPartitions = 1024
 
 // Validate returns the error with which a cluster of this size refuses to create the topic.
+//
+// Deprecated: For seedbed's own use. Brokers validate each topic that they create.
 func (t Topic) Validate(brokers int) Code {
 	switch {
 	case !isTopicName(t.Name) || IsInternal(t.Name):
