@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/checkers/internal/bitset"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -41,7 +42,7 @@ type causalItem[I comparable] struct {
 
 // causalMaker is what its next item comes after. What it saw before its last item that one has come after already.
 type causalMaker struct {
-	seen  bitset
+	seen  bitset.Set
 	fresh []int32      // seen since its last item, and that item
 	last  clock.Vector // when it made its last item
 	made  []causalMade // in order
@@ -53,8 +54,8 @@ type causalMade struct {
 }
 
 type causalObserver struct {
-	has     bitset // can be shown
-	checked bitset // all that it comes after can be shown, too
+	has     bitset.Set // can be shown
+	checked bitset.Set // all that it comes after can be shown, too
 }
 
 // NewCausality makes a checker whose two properties are registered with the run's set when something is made, and when
@@ -75,7 +76,7 @@ func (c *Causality[I]) Reset() {
 func (c *Causality[I]) See(who sim.NodeID, item I) {
 	i := c.touch(item)
 	m := c.maker(who)
-	if m.seen.add(i) {
+	if m.seen.Add(i) {
 		m.fresh = append(m.fresh, i)
 	}
 }
@@ -96,7 +97,7 @@ func (c *Causality[I]) Make(who sim.NodeID, item I) {
 	}
 	m := c.maker(who)
 	c.items[i].after = m.fresh
-	m.seen.add(i)
+	m.seen.Add(i)
 	m.fresh = []int32{i}
 }
 
@@ -138,12 +139,12 @@ func (c *Causality[I]) Refer(item I, to ...I) {
 func (c *Causality[I]) Show(observer sim.NodeID, item I) {
 	i := c.touch(item)
 	o := c.observer(observer)
-	o.has.add(i)
+	o.has.Add(i)
 	if len(c.items[i].after) > 0 && !c.covers(observer, i) {
 		return
 	}
 	for _, ref := range c.items[i].refs {
-		if !o.has.has(ref) {
+		if !o.has.Has(ref) {
 			c.integral.Violatef("%v shows %v without %v, to which it refers", observer, item, c.items[ref].name)
 			return
 		}
@@ -153,7 +154,7 @@ func (c *Causality[I]) Show(observer sim.NodeID, item I) {
 
 // Have tells that an observer could show an item from now on, if it were asked to. It counts as shown for those that come
 // after it, and may come before what it comes after itself.
-func (c *Causality[I]) Have(observer sim.NodeID, item I) { c.observer(observer).has.add(c.touch(item)) }
+func (c *Causality[I]) Have(observer sim.NodeID, item I) { c.observer(observer).has.Add(c.touch(item)) }
 
 // Restart tells that an observer has lost all that it could show.
 func (c *Causality[I]) Restart(observer sim.NodeID) { *c.observer(observer) = causalObserver{} }
@@ -162,17 +163,17 @@ func (c *Causality[I]) Restart(observer sim.NodeID) { *c.observer(observer) = ca
 func (c *Causality[I]) covers(observer sim.NodeID, item int32) bool {
 	o := c.observer(observer)
 	todo := []int32{item}
-	o.checked.add(item)
+	o.checked.Add(item)
 	for len(todo) > 0 {
 		i := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
 		for _, before := range c.items[i].after {
-			if !o.has.has(before) {
+			if !o.has.Has(before) {
 				c.causal.Violatef("%v shows %v without %v, which was visible to %v when it created %v",
 					observer, c.items[item].name, c.items[before].name, c.items[i].maker, c.items[i].name)
 				return false
 			}
-			if o.checked.add(before) {
+			if o.checked.Add(before) {
 				todo = append(todo, before)
 			}
 		}
@@ -224,19 +225,4 @@ func (m *causalMaker) until(list []int32, count uint64) []int32 {
 		list = append(list, m.made[i].item)
 	}
 	return list
-}
-
-// bitset is a set of small numbers.
-type bitset []uint64
-
-func (b bitset) has(i int32) bool { return int(i/64) < len(b) && b[i/64]>>(i%64)&1 != 0 }
-
-// add puts a number in, and tells whether it was not.
-func (b *bitset) add(i int32) bool {
-	for int(i/64) >= len(*b) {
-		*b = append(*b, 0)
-	}
-	added := !b.has(i)
-	(*b)[i/64] |= 1 << (i % 64)
-	return added
 }

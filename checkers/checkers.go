@@ -11,6 +11,7 @@
 package checkers
 
 import (
+	"cmp"
 	"math/bits"
 
 	"github.com/seedbed-sim/seedbed/sim"
@@ -96,4 +97,11 @@ func hashText(h uint64, text string) uint64 {
 		h = (h ^ uint64(text[i]) ^ 0xcbf29ce484222325) * 0x100000001b3
 	}
 	return h
+}
+
+// none is the absent index.
+const none = -1
+
+func byInvocation(a, b *sim.Op) int {
+	return cmp.Or(cmp.Compare(a.Call, b.Call), cmp.Compare(a.ID, b.ID))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/checkers/internal/listtext"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
@@ -76,5 +77,5 @@ func (r registers) write(m RegisterWrite) registers {
 }
 
 func (r registers) String() string {
-	return "{" + collect.Join(r.held, ", ", func(m RegisterWrite) string { return m.Key + " " + plainText(m.Text) }) + "}"
+	return "{" + collect.Join(r.held, ", ", func(m RegisterWrite) string { return m.Key + " " + listtext.Element(m.Text) }) + "}"
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/seedbed-sim/seedbed/checkers/internal/listtext"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -138,7 +139,7 @@ func (h *setHistory) read(i int32, op *sim.Op) Result {
 		e := &h.elements[n]
 		if k := len(e.in); k > 0 && e.in[k-1] == i {
 			return Result{Verdict: Invalid, Anomaly: "duplicated element", Ops: []*sim.Op{op},
-				Detail: fmt.Sprintf("%s contains %s twice, at %s", told(op), name, places(op.Output.(Elements), name))}
+				Detail: fmt.Sprintf("%s contains %s twice, at %s", told(op), name, listtext.Positions(op.Output.(Elements), name))}
 		}
 		e.in = append(e.in, i)
 	}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/checkers/internal/isolation"
+	"github.com/seedbed-sim/seedbed/checkers/internal/listtext"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -56,24 +58,16 @@ func (m ListRead) String() string {
 	if m.List == nil {
 		return "read " + m.Key
 	}
-	return "read " + m.Key + " → " + listOf(m.List, strconv.Itoa)
+	return "read " + m.Key + " → " + listtext.Format(m.List, strconv.Itoa)
 }
 
-func (m TextAppend) String() string { return "append " + m.Key + " " + plainText(m.Element) }
+func (m TextAppend) String() string { return "append " + m.Key + " " + listtext.Element(m.Element) }
 
 func (m TextRead) String() string {
 	if m.List == nil {
 		return "read " + m.Key
 	}
-	return "read " + m.Key + " → " + listOf(m.List, plainText)
-}
-
-// plainText is a text as it is shown: in quotes, if it is no whole number.
-func plainText(text string) string {
-	if _, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return text
-	}
-	return strconv.Quote(text)
+	return "read " + m.Key + " → " + listtext.Format(m.List, listtext.Element)
 }
 
 func (t Txn) String() string {
@@ -115,7 +109,6 @@ const (
 	GNonadjacent                         // a cycle with several rw, but never two in a row: a long fork
 	WriteSkew                            // two transactions append to different lists, each without the other's element
 	G2                                   // a cycle with several rw, two of them in a row
-	anomalyKinds
 )
 
 func (k AnomalyKind) String() string {
@@ -144,7 +137,6 @@ const (
 	DataOrder    TxnOrder = iota // nothing
 	SessionOrder                 // a transaction comes before what its client begins after its end
 	RealTime                     // a transaction comes before what anybody begins after its end
-	txnOrders
 )
 
 // Anomaly is something in a history that some level excludes, with its proof.
@@ -214,31 +206,58 @@ type TxnReport struct {
 // one that ended with sim.Fail did not. It takes time in proportion to the length of all lists read, but for what sorting
 // takes; where there are many cycles, the search for the smallest proofs gives up in time.
 func Transactions(o TxnOptions, ops []*sim.Op) TxnReport {
-	h := readTxns(ops)
-	for k := range h.keys {
-		h.settle(int32(k))
-	}
-	for k := range h.keys {
-		h.relateByKey(int32(k))
-	}
-	switch {
-	case o.Level == StrictSerializable:
-		h.addOrderEdges(RealTime)
-	case o.Sessions:
-		h.addOrderEdges(SessionOrder)
-	}
-	h.cycles()
-	return h.report(o)
+	return o.check(isolation.CheckLists, decodeListSteps, ops)
 }
 
-func (h *txnHistory) report(o TxnOptions) TxnReport {
-	r := TxnReport{Options: o, Anomalies: h.anomalies()}
-	for i := range h.txns {
-		if h.txns[i].committed {
-			r.Committed++
-		}
+func (o TxnOptions) check(algorithm func(isolation.Input) isolation.Report, decode isolation.Decoder, ops []*sim.Op) TxnReport {
+	if !slices.IsSortedFunc(ops, byInvocation) {
+		ops = slices.Clone(ops)
+		slices.SortFunc(ops, byInvocation)
+	}
+	input := isolation.Input{Ops: ops, Decode: decode, Serializable: o.Level >= Serializable}
+	switch {
+	case o.Level == StrictSerializable:
+		input.Order = isolation.RealTime
+	case o.Sessions:
+		input.Order = isolation.SessionOrder
+	}
+	found := algorithm(input)
+	r := TxnReport{Options: o, Committed: found.Committed}
+	for _, a := range found.Anomalies {
+		r.Anomalies = append(r.Anomalies, Anomaly{AnomalyKind(a.Kind), TxnOrder(a.Order), a.Proof, a.Ops, a.Keys})
 	}
 	return r
+}
+
+func decodeListSteps(steps []isolation.Step, op *sim.Op) []isolation.Step {
+	for _, m := range txnOf(op) {
+		switch m := m.(type) {
+		case ListAppend:
+			steps = append(steps, isolation.Step{Key: m.Key, Writes: true, Element: m.Element})
+		case TextAppend:
+			steps = append(steps, isolation.Step{Key: m.Key, Writes: true, HasText: true, Text: m.Element})
+		case ListRead:
+			steps = append(steps, isolation.Step{Key: m.Key, List: m.List})
+		case TextRead:
+			steps = append(steps, isolation.Step{Key: m.Key, HasText: true, Texts: m.List})
+		default:
+			panic(fmt.Sprintf("checkers: %T is not an operation of a transaction", m))
+		}
+	}
+	return steps
+}
+
+// txnOf is what a transaction did: its output, if it has one.
+func txnOf(op *sim.Op) Txn {
+	done := op.Input
+	if op.Output != nil {
+		done = op.Output
+	}
+	t, ok := done.(Txn)
+	if !ok {
+		panic(fmt.Sprintf("checkers: %T is not a transaction", done))
+	}
+	return t
 }
 
 // Find returns the anomaly of a kind, or nil. If there is one without the order of sessions or real time, it is that.
@@ -341,14 +360,14 @@ func txnText(op *sim.Op, keys []string, proof string) string {
 		case ListRead:
 			key = m.Key
 			if op.Output != nil {
-				word = "read " + m.Key + " → " + listOf(m.List, strconv.Itoa, proofWords(proof)...)
+				word = "read " + m.Key + " → " + listtext.Format(m.List, strconv.Itoa, proofWords(proof)...)
 			}
 		case TextAppend:
 			key = m.Key
 		case TextRead:
 			key = m.Key
 			if op.Output != nil {
-				word = "read " + m.Key + " → " + listOf(m.List, plainText, proofWords(proof)...)
+				word = "read " + m.Key + " → " + listtext.Format(m.List, listtext.Element, proofWords(proof)...)
 			}
 		case RegisterWrite:
 			key = m.Key
@@ -379,45 +398,4 @@ func txnText(op *sim.Op, keys []string, proof string) string {
 // proofWords are those of a proof, as elements of lists look.
 func proofWords(proof string) []string {
 	return strings.FieldsFunc(proof, func(r rune) bool { return strings.ContainsRune(" ,;", r) })
-}
-
-// places says where a list has an element: elements 32 and 35 of 39.
-func places[E comparable](list []E, element E) string {
-	var at []string
-	for i, e := range list {
-		if e == element {
-			at = append(at, strconv.Itoa(i+1))
-		}
-	}
-	return "elements " + strings.Join(at, " and ") + " of " + strconv.Itoa(len(list))
-}
-
-// unseen says which element of a list is meant, if listOf does not show it.
-func unseen(list []int, i int) string {
-	if len(list) <= 2*listEnds+1 || i < listEnds || i >= len(list)-listEnds {
-		return ""
-	}
-	return ", as element " + strconv.Itoa(i+1)
-}
-
-// listEnds is how many elements of a long list are shown at either end.
-const listEnds = 4
-
-// listOf is a list; of a long one, its ends, and the elements that some words name.
-func listOf[E any](list []E, text func(E) string, named ...string) string {
-	const ends = listEnds
-	var words []string
-	for i, e := range list {
-		switch {
-		case len(list) <= 2*ends+1 || i < ends || i >= len(list)-ends || len(named) > 0 && slices.Contains(named, text(e)):
-			words = append(words, text(e))
-		case words[len(words)-1] != "…":
-			words = append(words, "…")
-		}
-	}
-	s := "[" + strings.Join(words, " ") + "]"
-	if len(list) > 2*ends+1 {
-		s += " (" + strconv.Itoa(len(list)) + ")"
-	}
-	return s
 }

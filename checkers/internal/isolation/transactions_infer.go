@@ -1,4 +1,4 @@
-package checkers
+package isolation
 
 import (
 	"cmp"
@@ -7,12 +7,16 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/seedbed-sim/seedbed/checkers/internal/listtext"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // txnHistory is a history of transactions, and what is inferred from it.
 type txnHistory struct {
+	decode Decoder
+	steps  []Step // the buffer of decodeSteps
+
 	txns    []txn // in order of invocation
 	keys    []listKey
 	appends []listAppend // in order of invocation
@@ -76,47 +80,23 @@ type listRead struct {
 // whole is the list as it was read.
 func (r *listRead) whole() []int { return r.list[:len(r.list)+int(r.mine)] }
 
-// txnOf is what a transaction did: its output, if it has one.
-func txnOf(op *sim.Op) Txn {
-	done := op.Input
-	if op.Output != nil {
-		done = op.Output
-	}
-	t, ok := done.(Txn)
-	if !ok {
-		panic(fmt.Sprintf("checkers: %T is not a transaction", done))
-	}
-	return t
-}
-
-func byInvocation(a, b *sim.Op) int {
-	return cmp.Or(cmp.Compare(a.Call, b.Call), cmp.Compare(a.ID, b.ID))
-}
-
 // newTxnHistory has the transactions, and room for what they do.
-func newTxnHistory(ops []*sim.Op) *txnHistory {
-	if !slices.IsSortedFunc(ops, byInvocation) {
-		ops = slices.Clone(ops)
-		slices.SortFunc(ops, byInvocation)
-	}
+func newTxnHistory(in Input) *txnHistory {
+	h := &txnHistory{decode: in.Decode, txns: make([]txn, len(in.Ops))}
 	appends, reads := 0, 0
-	for _, op := range ops {
-		for _, m := range txnOf(op) {
-			switch m.(type) {
-			case ListAppend, TextAppend, RegisterWrite:
+	for _, op := range in.Ops {
+		for _, m := range h.decodeSteps(op) {
+			if m.Writes {
 				appends++
-			default:
+			} else {
 				reads++
 			}
 		}
 	}
-	h := &txnHistory{
-		txns:    make([]txn, len(ops)),
-		appends: make([]listAppend, 0, appends),
-		reads:   make([]listRead, 0, reads),
-		edges:   make([]txnEdge, 0, appends+2*reads),
-	}
-	for i, op := range ops {
+	h.appends = make([]listAppend, 0, appends)
+	h.reads = make([]listRead, 0, reads)
+	h.edges = make([]txnEdge, 0, appends+2*reads)
+	for i, op := range in.Ops {
 		if op.Outcome == sim.OK && op.Return < op.Call {
 			panic(fmt.Sprintf("checkers: #%d of %v ends at step %d, before it began at %d", op.ID, op.Client, op.Return, op.Call))
 		}
@@ -140,28 +120,23 @@ func (h *txnHistory) keysByName() func(name string) int32 {
 }
 
 // readTxns sorts out what a history of transactions on lists consists of. Lists are not copied.
-func readTxns(ops []*sim.Op) *txnHistory {
-	h := newTxnHistory(ops)
+func readTxns(in Input) *txnHistory {
+	h := newTxnHistory(in)
 	key := h.keysByName()
 	for i := range h.txns {
 		t, op := int32(i), h.txns[i].op
 		read := len(h.reads)
-		for _, m := range txnOf(op) {
-			switch m := m.(type) {
-			case ListAppend:
+		for _, m := range h.decodeSteps(op) {
+			switch {
+			case m.Writes && m.HasText:
+				h.append(t, key(m.Key), h.number(m.Text))
+			case m.Writes:
 				h.append(t, key(m.Key), m.Element)
-			case TextAppend:
-				h.append(t, key(m.Key), h.number(m.Element))
-			case ListRead:
-				if op.Outcome == sim.OK && op.Output != nil {
-					h.read(t, key(m.Key), m.List)
-				}
-			case TextRead:
-				if op.Outcome == sim.OK && op.Output != nil {
-					h.read(t, key(m.Key), collect.Map(m.List, h.number))
-				}
+			case op.Outcome != sim.OK || op.Output == nil: // its result is unknown
+			case m.HasText:
+				h.read(t, key(m.Key), collect.Map(m.Texts, h.number))
 			default:
-				panic(fmt.Sprintf("checkers: %T is not an operation of a transaction", m))
+				h.read(t, key(m.Key), m.List)
 			}
 		}
 		for i := read; i < len(h.reads); i++ {
@@ -320,7 +295,7 @@ func (h *txnHistory) at(k *listKey, r *listRead, i, agreed int) int32 {
 func (h *txnHistory) incompatible(k *listKey, r *listRead, agreed int) {
 	h.find(IncompatibleOrder, len(r.list), func() (string, []int32) {
 		return h.tell("%s read %s as %s, but %s read it with %v in place of %v%s", h.name(r.txn), k.name, h.list(r.whole()),
-			h.name(k.by), k.longest[agreed], r.list[agreed], unseen(r.whole(), agreed)), []int32{r.txn, k.by}
+			h.name(k.by), k.longest[agreed], r.list[agreed], listtext.OmittedPosition(r.whole(), agreed)), []int32{r.txn, k.by}
 	}, k)
 }
 
@@ -352,7 +327,7 @@ func (h *txnHistory) inspect(k *listKey, r *listRead, agreed int) {
 
 func (h *txnHistory) duplicate(k *listKey, r *listRead, a *listAppend) {
 	h.find(Duplicate, len(r.list), func() (string, []int32) {
-		return h.tell("%s read %v twice in %s, at %s", h.name(r.txn), a.element, k.name, places(r.whole(), a.element)), []int32{r.txn, a.txn}
+		return h.tell("%s read %v twice in %s, at %s", h.name(r.txn), a.element, k.name, listtext.Positions(r.whole(), a.element)), []int32{r.txn, a.txn}
 	}, k)
 }
 
@@ -408,12 +383,12 @@ func (h *txnHistory) tell(format string, args ...any) string {
 // element is what an element looks like.
 func (h *txnHistory) element(e int) string {
 	if i := e - math.MinInt; i >= 0 && i < len(h.texts) {
-		return plainText(h.texts[i])
+		return listtext.Element(h.texts[i])
 	}
 	return strconv.Itoa(e)
 }
 
-func (h *txnHistory) list(list []int) string { return listOf(list, h.element) }
+func (h *txnHistory) list(list []int) string { return listtext.Format(list, h.element) }
 
 // number is the element that stands for a text: the number that it is, or else one of the lowest that there are.
 func (h *txnHistory) number(text string) int {
@@ -463,7 +438,7 @@ func (h *txnHistory) anomalies() []Anomaly {
 				a.Ops = append(a.Ops, h.txns[t].op)
 			}
 			for _, k := range f.keys {
-				a.keys = append(a.keys, k.name)
+				a.Keys = append(a.Keys, k.name)
 			}
 			all = append(all, a)
 			break // without the order of sessions or real time, if there is one

@@ -1,6 +1,10 @@
-package checkers
+package isolation
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/checkers/internal/bitset"
+)
 
 // basis is what an edge between transactions on registers rests on, besides who read what. A cycle with such an edge is
 // excluded from the level on at which that holds.
@@ -37,7 +41,7 @@ func (h *txnHistory) orderVersions(reads [][]versionRead, b basis) {
 }
 
 // transitiveClosure tells by node which transactions come after it. It is nil if some come after themselves, which is an anomaly already.
-func (h *txnHistory) transitiveClosure(kinds edgeKind) []bitset {
+func (h *txnHistory) transitiveClosure(kinds edgeKind) []bitset.Set {
 	var chosen []int32
 	for i := range h.edges {
 		if h.edges[i].isOf(kinds) {
@@ -57,7 +61,7 @@ func (h *txnHistory) transitiveClosure(kinds edgeKind) []bitset {
 	}
 	words := (len(h.txns) + 63) / 64
 	all := make([]uint64, words*len(nodes))
-	after := make([]bitset, len(nodes))
+	after := make([]bitset.Set, len(nodes))
 	for _, v := range nodes {
 		after[v] = all[:words:words]
 		all = all[words:]
@@ -67,7 +71,7 @@ func (h *txnHistory) transitiveClosure(kinds edgeKind) []bitset {
 				after[v][i] |= bits
 			}
 			if int(w) < len(h.txns) {
-				after[v].add(w)
+				after[v].Add(w)
 			}
 		}
 	}
@@ -75,7 +79,7 @@ func (h *txnHistory) transitiveClosure(kinds edgeKind) []bitset {
 }
 
 // orderOnce adds what follows from an order. It is false if nothing does.
-func (h *txnHistory) orderOnce(reads [][]versionRead, after []bitset, b basis) (more bool) {
+func (h *txnHistory) orderOnce(reads [][]versionRead, after []bitset.Set, b basis) (more bool) {
 	sources := make(map[int32][]int32) // by transaction: whose writes it has read
 	if b == wholeSnapshots {
 		for k := range reads {
@@ -88,9 +92,9 @@ func (h *txnHistory) orderOnce(reads [][]versionRead, after []bitset, b basis) (
 	}
 	seen := func(writer, reader int32) bool {
 		if b != wholeSnapshots {
-			return after[writer].has(reader)
+			return after[writer].Has(reader)
 		}
-		return slices.ContainsFunc(sources[reader], func(s int32) bool { return s == writer || after[writer].has(s) })
+		return slices.ContainsFunc(sources[reader], func(s int32) bool { return s == writer || after[writer].Has(s) })
 	}
 	add := func(from, to, write int32, kind edgeKind, reader int32) {
 		e := txnEdge{from: from, to: to, why: write, kind: kind, basis: b}
@@ -109,10 +113,10 @@ func (h *txnHistory) orderOnce(reads [][]versionRead, after []bitset, b basis) (
 				switch other := h.appends[id].txn; {
 				case other == wrote || other == r.txn:
 				case seen(other, r.txn):
-					if !after[other].has(wrote) {
+					if !after[other].Has(wrote) {
 						add(other, wrote, r.write, edgeWW, r.txn)
 					}
-				case after[wrote].has(other) && !after[r.txn].has(other):
+				case after[wrote].Has(other) && !after[r.txn].Has(other):
 					add(r.txn, other, id, r.overlooks(), r.txn)
 				}
 			}

@@ -1,78 +1,12 @@
-package checkers
+package isolation
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/checkers/internal/listtext"
 	"github.com/seedbed-sim/seedbed/sim"
 )
-
-// The operations of transactions on registers, which hold nothing at first.
-type (
-	// RegisterWrite writes a text. No text is written to a register twice, by whomever.
-	RegisterWrite struct{ Key, Text string }
-	// RegisterRead reads a register; Value is what was read.
-	RegisterRead struct {
-		Key   string
-		Value Value
-	}
-)
-
-func (RegisterWrite) mop() {}
-func (RegisterRead) mop()  {}
-
-func (m RegisterWrite) String() string { return "write " + m.Key + " " + plainText(m.Text) }
-
-func (m RegisterRead) String() string {
-	if !m.Value.Found {
-		return "read " + m.Key
-	}
-	return m.told()
-}
-
-// told is a read whose outcome is known.
-func (m RegisterRead) told() string {
-	if !m.Value.Found {
-		return "read " + m.Key + " → nothing"
-	}
-	return "read " + m.Key + " → " + plainText(m.Value.Text)
-}
-
-// RegisterTransactions judges a history of transactions on registers, as [Transactions] does for lists, which say more: of a
-// register it is mostly not known in which order its values came. Known is that it holds nothing at first; that a transaction
-// which reads a value and then writes one overwrites the former; that who sees one write of a transaction sees them all, from
-// SnapshotIsolation on; and, if StrictSerializable is promised, that what was written later by the clock came later. From this
-// follow the anti-dependencies. So what is found is an anomaly of the level, but a history without any need not be of that level,
-// above all one of more than some thousand transactions, where the order is not looked into as far.
-func RegisterTransactions(o TxnOptions, ops []*sim.Op) TxnReport {
-	h := newTxnHistory(ops)
-	h.registers, h.because = true, make(map[txnEdge]int32)
-	reads := h.readRegisters()
-	h.commitRead(reads)
-	for k := range reads {
-		h.relateVersions(int32(k), reads[k], o.Level == StrictSerializable)
-	}
-	h.orderVersions(reads, wholeSnapshots)
-	if o.Level >= Serializable {
-		h.orderVersions(reads, serialOrder)
-	}
-	switch {
-	case o.Level == StrictSerializable:
-		h.addOrderEdges(RealTime)
-	case o.Sessions:
-		h.addOrderEdges(SessionOrder)
-	}
-	h.cycles()
-	// A stale read says that versions were there in another order than by the clock, or that a read was late. So it is named by
-	// the read, and by the writes only where no read is to blame.
-	if o.Level == StrictSerializable && !slices.ContainsFunc(h.found[:], func(f [txnOrders]*txnFinding) bool { return f[RealTime] != nil }) {
-		h.edges = append(h.edges, h.timed...)
-		h.orderVersions(reads, clockOrder)
-		h.cycles()
-	}
-	return h.report(o)
-}
 
 // versionRead is what a transaction read in a register before it wrote there.
 type versionRead struct {
@@ -94,14 +28,10 @@ func (r *versionRead) overlooks() edgeKind {
 func (h *txnHistory) readRegisters() [][]versionRead {
 	key := h.keysByName()
 	for i := range h.txns {
-		for _, m := range txnOf(h.txns[i].op) {
-			switch m := m.(type) {
-			case RegisterWrite:
-				h.append(int32(i), key(m.Key), h.number(m.Text))
-			case RegisterRead:
-				key(m.Key)
-			default:
-				panic(fmt.Sprintf("checkers: %T is not an operation of a transaction on registers", m))
+		for _, m := range h.decodeSteps(h.txns[i].op) {
+			k := key(m.Key)
+			if m.Writes {
+				h.append(int32(i), k, h.number(m.Text))
 			}
 		}
 	}
@@ -119,10 +49,9 @@ func (h *txnHistory) readRegisters() [][]versionRead {
 			continue
 		}
 		t, met := int32(i), make(map[int32]*register)
-		for _, m := range txnOf(op) {
-			switch m := m.(type) {
-			case RegisterWrite:
-				k := key(m.Key)
+		for _, m := range h.decodeSteps(op) {
+			k := key(m.Key)
+			if m.Writes {
 				write := h.appended(&h.keys[k], h.number(m.Text))
 				r := met[k]
 				if r == nil {
@@ -133,8 +62,7 @@ func (h *txnHistory) readRegisters() [][]versionRead {
 				if r.read != none {
 					reads[k][r.read].own = write
 				}
-			case RegisterRead:
-				k := key(m.Key)
+			} else {
 				write, ok := h.versionOf(t, k, m)
 				if !ok {
 					continue
@@ -160,15 +88,15 @@ func (h *txnHistory) readRegisters() [][]versionRead {
 }
 
 // versionOf finds the write that a read goes back to. It is false if that is an anomaly by itself.
-func (h *txnHistory) versionOf(t, key int32, m RegisterRead) (write int32, ok bool) {
-	if !m.Value.Found {
+func (h *txnHistory) versionOf(t, key int32, m Step) (write int32, ok bool) {
+	if !m.HasText {
 		return none, true
 	}
 	k := &h.keys[key]
-	write = h.appended(k, h.number(m.Value.Text))
+	write = h.appended(k, h.number(m.Text))
 	if write == none {
 		h.find(Garbage, 1, func() (string, []int32) {
-			return h.tell("%s read %s as %s, which was never written", h.name(t), k.name, plainText(m.Value.Text)), []int32{t}
+			return h.tell("%s read %s as %s, which was never written", h.name(t), k.name, listtext.Element(m.Text)), []int32{t}
 		}, k)
 		return none, false
 	}
