@@ -14,4 +14,7 @@
 //
 // and World.Scenario. The command seedbed takes such a file wherever it takes the name of a scenario. docs/reference/seedbed-yaml.md
 // describes all fields.
+//
+// This package has the form of a spec and its checks. World.Scenario resolves a spec once, and internal/cluster builds the runs from
+// the result.
 package world

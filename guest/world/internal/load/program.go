@@ -114,7 +114,7 @@ func (m *clientMachine) configure(id sim.NodeID, o *guest.Options) {
 	scope := m.spec.Cluster.Scope(m.spec.Servers.Founders[0], m.run.Plan.Settings)
 	args, variables := m.spec.Cluster.ExpandCommand(m.spec.Command, scope.Expand)
 	listening := slices.DeleteFunc(slices.Clone(o.Env), func(v string) bool { return !strings.HasSuffix(v, "="+guest.AssertFile) })
-	o.Args, o.Env = args, append(listening, variables...)
+	o.Args, o.Env = args, slices.Concat(listening, variables)
 	o.Contact = m.run.CountLoadContacts(clientConnects)
 	o.Console, o.PrintStdout, o.Again = func() guest.Console { return &requestInput{} }, true, 0
 	handleAssertion := o.Assert

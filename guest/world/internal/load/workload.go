@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
@@ -72,7 +73,7 @@ func (l Workload) NewDriver(r *cluster.Run) cluster.Driver {
 func (l Workload) start(r *cluster.Run, readLine func(env sim.Env, line string)) harness.Progress {
 	b := startBystander(r, l.Bystander, func(_ sim.NodeID, o *guest.Options) {
 		args, env := l.formatCommand()
-		o.Args, o.Env = args, append(env, o.Env...)
+		o.Args, o.Env = args, slices.Concat(env, o.Env)
 		o.Again = -1
 		o.Contact = r.CountLoadContacts(workloadConnects)
 		tapOutput(o, readLine)
