@@ -78,7 +78,6 @@ func TestImportsKeepTheRules(t *testing.T) {
 
 // A prohibition would silently lapse if its package moved.
 func TestRulesNameExistingPackages(t *testing.T) {
-	const reserved = "guest/internal/native/..."
 	sets := slices.AppendSeq([]packageSet{testsOfCLI}, maps.Values(moduleUsers))
 	for _, r := range slices.Concat(directoryRules, globalRules) {
 		sets = append(sets, r.of, r.never, r.except)
@@ -87,7 +86,7 @@ func TestRulesNameExistingPackages(t *testing.T) {
 	for _, set := range sets {
 		for field := range strings.FieldsSeq(string(set)) {
 			pattern := packageSet(strings.TrimPrefix(field, "-"))
-			assert.True(t, pattern == reserved || slices.ContainsFunc(packages, pattern.has), "no package matches %s", pattern)
+			assert.True(t, slices.ContainsFunc(packages, pattern.has), "no package matches %s", pattern)
 		}
 	}
 }
