@@ -95,6 +95,7 @@ func (o *options) defineFlags(f *pflag.FlagSet) {
 	o.address.defineFlags(f)
 	f.StringVar(&o.name, "name", defaultName, "the campaign's `NAME`, if several share a server")
 	f.StringVar(&o.dir, "dir", "campaign", "the `DIRECTORY` for the campaign's state and results")
+	f.StringVar(&o.dir, "out", "campaign", "the same as --dir `DIRECTORY`")
 	f.StringVar(&o.listen, "listen", "", "have the server listen on this `ADDRESS`, such as 0.0.0.0:4222, so that workers can join")
 	f.StringVar(&o.seeds, "seeds", "", "the seeds of each scenario, as `A-B,C`; unlimited by default")
 	f.DurationVar(&o.spent, "for", 0, "run for this `TIME`, such as 8h")

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/search/chance"
 	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -27,20 +26,20 @@ func newBranching(c *cobra.Command, usage string) branching {
 // measureChance branches the run, of which t is the trace. It returns nil if there is no violation or no budget. Ctrl-C ends the
 // search, and keeps the branches so far.
 func (r *runner) measureChance(t *trace.Reader, b branching) (*chance.Curve, error) {
-	budget := verify.DefaultBranches(r.scenario, r.result)
+	budget := verify.DefaultBranches(r.Scenario, r.result)
 	if b.budget.given {
 		budget = b.budget.value
 	}
-	if r.plan.Branch != nil && b.budget.value > 0 {
+	if r.Plan.Branch != nil && b.budget.value > 0 {
 		return nil, errors.New("--branches: the plan has a branch already, and can have only one; omit the flag")
 	}
-	if budget == 0 || r.result.Verdict != checkers.Invalid || r.plan.Branch != nil {
+	if budget == 0 || r.result.Verdict != checkers.Invalid || r.Plan.Branch != nil {
 		return nil, nil
 	}
 	ctx, stop := interruptContext()
 	defer stop()
-	curve, err := verify.Chance(ctx, r.scenario, r.result, t, budget, verify.Options{
-		Workers: b.workers.value, Watchdog: harness.ExitWatchdog(r.stderr), Progress: r.countRuns("branches", budget),
+	curve, err := verify.Chance(ctx, r.Scenario, r.result, t, budget, verify.Options{
+		Workers: b.workers.value, Watchdog: r.Watchdog, Progress: r.countRuns("branches", budget),
 	})
 	if err != nil || curve.Runs == 0 {
 		return nil, err

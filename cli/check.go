@@ -27,7 +27,7 @@ func (a *app) checkCommand() *cobra.Command {
 		models.Add("  "+m.Name, m.Doc+also(m))
 	}
 	c := &cobra.Command{
-		Use:   "check FILE --model MODEL [--format FORMAT] [--level LEVEL] [--initial VALUE] [--nil MEANING] [--linearizable] [--fifo] [--total N] [--negative] [--read-to-end] [--at-least-once] [--steps N] [--page FILE] [--json]",
+		Use:   "check FILE --model MODEL [--format FORMAT] [--level LEVEL] [--initial VALUE] [--nil MEANING] [--linearizable] [--fifo] [--total N] [--negative] [--read-to-end] [--at-least-once] [--steps N] [--page FILE] [--out FILE] [--json]",
 		Short: "Check a history that another tool recorded.",
 		Long: `Check a history of client operations, recorded from any system, against a consistency model. FILE may be gzipped, or -
 for standard input. It has one entry for each invocation and each completion, in order of occurrence, in one of four
@@ -113,7 +113,7 @@ Exit codes: 0 valid; 1 invalid or unknown; 2 the file cannot be read or is not a
 		}
 		return a.check(args[0], model.value, o, page.value, asJSON.value)
 	}
-	return c
+	return a.withOut(c, outRoute{".html", page})
 }
 
 // setLevel sets the level of consistency or of isolation, whichever the model has.

@@ -40,6 +40,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness/measure"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -94,6 +95,9 @@ func (p Program) run(args []string, stdout, stderr io.Writer, registry *harness.
 		registry.OpenFiles(func(file string) (*harness.Scenario, error) { return p.Open(file, stderr) })
 	}
 	err := cmdline.ExecuteRoot(a.root(p.Commands), args, out, stderr)
+	for _, run := range a.opened {
+		run.Close()
+	}
 	if out.err != nil {
 		err = fmt.Errorf("cannot write the output: %w", out.err)
 	}
@@ -111,12 +115,18 @@ type app struct {
 	registry       *harness.Registry
 	studies        []*measure.Study
 	stdout, stderr io.Writer
-	runsPrograms   bool // it can open cluster specs
-	code           int  // what the command came to, unless it returned an error
+	opened         []*replay.Run // closed when the command ends
+	runsPrograms   bool          // it can open cluster specs
+	code           int           // what the command came to, unless it returned an error
 }
 
 // escalate keeps the worst of the exit codes that the parts of a command came to.
 func (a *app) escalate(code int) { a.code = max(a.code, code) }
+
+// warnf prints a warning on standard error.
+func (a *app) warnf(format string, args ...any) {
+	fmt.Fprintf(a.stderr, "%s: warning: %s\n", a.name, fmt.Sprintf(format, args...))
+}
 
 func (a *app) root(extra []Command) *cobra.Command {
 	c := &cobra.Command{
@@ -132,9 +142,10 @@ crashes or explore was inconclusive; 130 a sweep was interrupted before it found
 			"sweep --for 45s", "run every scenario with many seeds",
 			"run {scenario} --seed 7", "run one seed",
 			"shrink {scenario} --seed 76", "minimize a failing seed",
+			"explain findings/some-finding.json", "explain a failure that a sweep saved",
 			"check history.edn --model register", "check a history that another tool recorded",
 			"completion bash --help", "set up tab completion"),
-		Version: buildText(trace.ThisBuild()),
+		Version: replay.FormatBuild(trace.ThisBuild()),
 		Args:    a.knownCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
 			a.escalate(exitMisused)

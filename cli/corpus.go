@@ -10,44 +10,42 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 )
 
-// isFolder is false as well for what is not there.
-func isFolder(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
-}
-
 // runCorpus runs all plans of a folder. All are read before the first is run, so that a file that is none stops it all.
-func (a *app) runCorpus(args []string, dir string, asJSON bool) error {
-	files, err := harness.PlanFiles(dir)
+func (a *app) runCorpus(source replay.Source, asJSON bool) error {
+	files, err := harness.PlanFiles(source.File)
 	if err != nil {
 		return err
 	}
 	runners := make([]*runner, len(files))
 	for i, file := range files {
-		runners[i] = &runner{app: a}
-		if err := runners[i].fromFile(args, file); err != nil {
+		source.File = file
+		in, err := a.openSource(source, resolvePlan)
+		if err != nil {
 			return err
 		}
+		in.Close() // only its plan is needed, and a corpus may have more files than a process can keep open
+		runners[i] = &runner{input: in}
 	}
 	onceFailed := 0
 	for _, r := range runners {
 		if err := r.run(); err != nil {
 			return err
 		}
-		if r.result.Verdict == checkers.Valid && r.plan.Baseline.Property != "" {
+		if r.result.Verdict == checkers.Valid && r.Plan.Baseline.Property != "" {
 			onceFailed++
 		}
 	}
 	if onceFailed > 0 {
-		fmt.Fprintf(a.stderr, "%s: warning: %s that once failed passed under one schedule, which does not show a fix; use: %s verify FILE\n",
-			a.name, plural(onceFailed, "plan"), a.again)
+		a.warnf("%s that once failed passed under one schedule, which does not show a fix; use: %s verify FILE",
+			plural(onceFailed, "plan"), a.again)
 	}
 	if asJSON {
 		j := corpusJSON{Expected: a.code == exitExpected, Plans: []corpusRunJSON{}}
 		for _, r := range runners {
-			j.Plans = append(j.Plans, corpusRunJSON{r.file, r.json()})
+			j.Plans = append(j.Plans, corpusRunJSON{r.File, r.json()})
 		}
 		return a.printJSON(j)
 	}
@@ -75,7 +73,7 @@ func (a *app) printCorpus(runners []*runner) error {
 		if err := r.failure.Write(a.stdout, r.repeat()); err != nil {
 			return err
 		}
-		if text := r.finding.compare(r.result); text != "" {
+		if text := r.Finding.Compare(r.result); text != "" {
 			fmt.Fprintln(a.stdout, text)
 		}
 		fmt.Fprintln(a.stdout)
@@ -92,7 +90,7 @@ func (a *app) printCorpus(runners []*runner) error {
 		case r.failure != nil:
 			verdict += ", as expected of this demonstration"
 		}
-		t.Add(filepath.Base(r.file), r.result.Scenario, strconv.FormatUint(r.plan.Seed, 10), verdict,
+		t.Add(filepath.Base(r.File), r.result.Scenario, strconv.FormatUint(r.Plan.Seed, 10), verdict,
 			strconv.FormatUint(r.result.Steps, 10), r.result.Virtual.String(), r.wall.Round(100*time.Microsecond).String())
 	}
 	if err := t.Write(a.stdout); err != nil {
@@ -100,4 +98,10 @@ func (a *app) printCorpus(runners []*runner) error {
 	}
 	_, err := fmt.Fprintf(a.stdout, "%s, %d failed\n", plural(len(runners), "plan"), failed)
 	return err
+}
+
+// isFolder is false as well for what is not there.
+func isFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }

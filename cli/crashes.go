@@ -13,7 +13,7 @@ import (
 
 func (a *app) crashesCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "crashes SCENARIO [--seed N] [--ops N] | --plan FILE [--crashes N] [--parts N] [--first] [--json]",
+		Use:   "crashes SCENARIO|RUN [--ops N] [--crashes N] [--parts N] [--first] [--json]",
 		Short: "Boot a storage program or model on every crash state of one run.",
 		Long: `Run a short workload without faults, by default that of seed 1, and list its crash points: before each write, completed
 sync, message and fact of a server. At each point, list the disk states that a power failure can leave. Boot the server on
@@ -30,7 +30,6 @@ Each distinct failure is saved as a plan, for run, explain and files.
 			"crashes seedbed.yaml --crashes 1 --first", "a quick check",
 			"crashes seedbed.yaml --start 1s", "skip the first boot",
 			"crashes {scenario} --ops 5 --parts 12 --recovery-parts 12", "fewer operations, more disk states"),
-		ValidArgsFunction: a.completeScenarios,
 	}
 	e := a.newExhaustive(c, "state", 20, "begin the workload and the crashes at this virtual time (default: when faults may begin)")
 	crashes := newCount(c, "crashes", "crash up to N times, each during the recovery from the last", 2, 1, 5)
@@ -43,22 +42,22 @@ Each distinct failure is saved as a plan, for run, explain and files.
 			return err
 		}
 		b := exhaust.CrashBounds{
-			Start: e.scenario.Space.Calm, Crashes: crashes.value, Recovery: recovery.value,
+			Start: e.Scenario.Space.Calm, Crashes: crashes.value, Recovery: recovery.value,
 			Parts: parts.value, RecoveryParts: recoveryParts.value,
 		}
 		if e.start.given {
 			b.Start = e.start.value
 		}
-		if e.file == "" {
-			e.plan = exhaust.CrashPlan(e.scenario, e.plan, e.ops.value, b.Start)
+		if e.File == "" {
+			e.Plan = exhaust.CrashPlan(e.Scenario, e.Plan, e.ops.value, b.Start)
 		}
-		e.warnUnlessTolerated(exhaust.ToleranceOf(&e.scenario.Space).Crashes, "crashes")
+		e.warnUnlessTolerated(exhaust.ToleranceOf(&e.Scenario.Space).Crashes, "crashes")
 		return e.runSearch(first.value, func(ctx context.Context, o exhaust.Options) (searchResult, error) {
-			r, err := exhaust.Crashes(ctx, e.scenario, e.plan, b, o)
+			r, err := exhaust.Crashes(ctx, e.Scenario, e.Plan, b, o)
 			if err != nil {
 				return searchResult{}, err
 			}
-			return searchResult{&r.Outcome, b, r, func(w io.Writer) { printCrashLevels(w, r, b, e.plan.Duration) }}, nil
+			return searchResult{&r.Outcome, b, r, func(w io.Writer) { printCrashLevels(w, r, b, e.Plan.Duration) }}, nil
 		})
 	}
 	return c

@@ -1,11 +1,9 @@
 package cli
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/clock"
-	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -24,7 +22,7 @@ import (
 
 func (a *app) diffCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "diff SCENARIO --seed N [--nodes N] [--against REV] | --plan FILE [--without K] | TRACE TRACE [--report FILE] [--json]",
+		Use:   "diff RUN [--without K] | FILE FILE [--report FILE] [--out FILE] [--json]",
 		Short: "Compare a run with and without a fault, and show where they diverge.",
 		Long: `Run one seed or plan twice, with and without some of its faults, and show where the runs diverge: the first step that
 differs, and when the difference reaches each node. Everything else stays the same, since packet delays and losses, disk
@@ -34,7 +32,7 @@ By default diff removes each fault in turn and prints one line per fault. Removi
 so a violation may disappear by luck. In that case both plans are rerun with other root seeds, and the line shows how
 often the violation occurred: a fault is necessary if the violation never occurs without it.
 
-Given two traces, of any scenarios, diff compares those instead.
+Given two files, of any scenarios, diff compares their runs instead.
 
 Exit codes: 0 the runs were compared, whatever their verdicts.`,
 		Example: a.examples(
@@ -42,28 +40,25 @@ Exit codes: 0 the runs were compared, whatever their verdicts.`,
 			"diff {scenario} --seed 7 --without 3", "remove the third fault, or several: 3,5-8",
 			"diff {scenario} --seed 7 --without 3 --report 7.html", "show both runs in one HTML report",
 			"diff one.trace other.trace", "compare two traces"),
-		ValidArgsFunction: a.completeScenarios,
 	}
-	which := newChoice(c, "run", "this file")
+	which := a.newChoice(c)
 	without := newOption(c, "without", "K", "remove these faults, such as 3 or 3,5-8", faultSet)
 	page := newOption(c, "report", "FILE", "write an HTML report of both runs to this file", path)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		d := differ{runner: &runner{app: a}, page: page.value}
-		recordings := !which.seed.given && !which.plan.given && (len(args) == 2 || len(args) == 1 && isTrace(args[0]))
+		d := differ{page: page.value}
+		twoFiles := len(args) == 2 && !which.seed.given && !which.plan.given && which.namesFile(args[0])
 		var err error
 		switch {
-		case recordings && len(args) == 1:
-			err = errors.New("diff takes two traces, not one")
-		case recordings && without.given:
-			err = errors.New("--without applies to a seed or a plan, not to traces")
-		case recordings:
-			err = d.recordings(args...)
+		case twoFiles && without.given:
+			err = errors.New("--without applies to one run, not to two files")
+		case twoFiles:
+			err = d.compareFiles(a, args)
 		default:
-			err = d.from(which, args)
+			d.input, err = which.open(args, resolvePlan)
 		}
 		switch {
-		case err != nil || recordings:
+		case err != nil || twoFiles:
 		case without.given:
 			err = d.leaveOut(without)
 		case page.given:
@@ -79,15 +74,7 @@ Exit codes: 0 the runs were compared, whatever their verdicts.`,
 		}
 		return d.print()
 	}
-	return c
-}
-
-func isTrace(path string) bool {
-	f, err := trace.OpenFile(path)
-	if err == nil {
-		f.Close()
-	}
-	return err == nil
+	return a.withOut(c, outRoute{".html", page})
 }
 
 // faultSet reads the numbers of faults.
@@ -101,7 +88,7 @@ func faultSet(text string) (seeds.Ranges, error) {
 
 // differ is one run of the diff command.
 type differ struct {
-	*runner                // of the run as it is; without a scenario for recordings
+	input                  // the run with all its faults, or the second of two files
 	page    string         // where to; empty for nowhere
 	missing []report.Fault // that are left out
 	again   string         // the line that compares the runs again
@@ -111,22 +98,19 @@ type differ struct {
 	chances *chancesJSON // nil: they were not tried
 }
 
-// recordings compares two trace files.
-func (d *differ) recordings(paths ...string) error {
+// compareFiles compares the runs in two files.
+func (d *differ) compareFiles(a *app, paths []string) (err error) {
 	for i, path := range paths {
-		if err := writable("report", d.page, "trace", path); err != nil {
+		if path == "" {
+			return errors.New("the path is empty")
+		}
+		if d.input, err = a.openSource(replay.Source{File: path}, preferTrace); err != nil {
 			return err
 		}
-		t, err := trace.OpenFile(path) // which knows best what is wrong with a file
-		if err != nil {
+		if err := d.checkOutput("report", d.page); err != nil {
 			return err
 		}
-		t.Close()
-		file, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		if err := d.take(i, path, file); err != nil {
+		if err := d.take(i, path, d.Run); err != nil {
 			return err
 		}
 	}
@@ -136,10 +120,10 @@ func (d *differ) recordings(paths ...string) error {
 
 // leaveOut runs the plan, and runs it without some of its faults.
 func (d *differ) leaveOut(numbers *option[seeds.Ranges]) error {
-	p := d.plan
+	p := d.Plan
 	p.Faults = nil
 	last := 0 // of the numbers that there are
-	for i, e := range d.plan.Faults {
+	for i, e := range d.Plan.Faults {
 		if n := uint64(i + 1); !slices.ContainsFunc(numbers.value, func(r seeds.Range) bool { return r.First <= n && n <= r.Last }) {
 			p.Faults = append(p.Faults, e)
 			continue
@@ -148,16 +132,16 @@ func (d *differ) leaveOut(numbers *option[seeds.Ranges]) error {
 		last++
 	}
 	if uint64(last) != numbers.value.Len() {
-		return fmt.Errorf("--without %s: the plan has only %s", numbers.text, plural(len(d.plan.Faults), "fault"))
+		return fmt.Errorf("--without %s: the plan has only %s", numbers.text, plural(len(d.Plan.Faults), "fault"))
 	}
-	if err := d.scenario.Check(p); err != nil {
+	if err := d.Scenario.Check(p); err != nil {
 		return fmt.Errorf("--without %s leaves a plan that cannot be run: %w", numbers.text, err)
 	}
-	if err := writable("report", d.page, "plan", d.file); err != nil {
+	if err := d.checkOutput("report", d.page); err != nil {
 		return err
 	}
-	d.again = fmt.Sprintf("%s diff %s --without %s", d.app.again, d.source, numbers.text)
-	if err := d.record(0, "with", d.runner.plan); err != nil {
+	d.again = fmt.Sprintf("%s diff %s --without %s", d.app.again, d.arguments(), numbers.text)
+	if err := d.record(0, "with", d.Plan); err != nil {
 		return err
 	}
 	if err := d.record(1, "without", p); err != nil {
@@ -165,22 +149,24 @@ func (d *differ) leaveOut(numbers *option[seeds.Ranges]) error {
 	}
 	if h, other := d.traces[0].Header(), d.traces[1].Header(); h.Violated() && other.Property != h.Property {
 		n := countTrials(2, max(h.Steps, other.Steps))
-		d.chances = &chancesJSON{n, d.countViolations(d.runner.plan, h.Property, n), d.countViolations(p, h.Property, n)}
+		d.chances = &chancesJSON{n, d.countViolations(d.Plan, h.Property, n), d.countViolations(p, h.Property, n)}
 	}
 	return d.compare()
 }
 
 // record runs a plan.
 func (d *differ) record(i int, label string, p nemesis.Plan) error {
-	var file bytes.Buffer
-	if _, err := d.scenario.Record(p, harness.Options{}, &file); err != nil {
-		return err
-	}
-	return d.take(i, label, file.Bytes())
+	return d.take(i, label, &replay.Run{Scenario: d.Scenario, Plan: p})
 }
 
-func (d *differ) take(i int, label string, file []byte) (err error) {
-	if d.traces[i], err = trace.Open(bytes.NewReader(file), int64(len(file))); err == nil {
+func (d *differ) take(i int, label string, run *replay.Run) error {
+	t, err := run.Trace()
+	if err != nil {
+		return err
+	}
+	d.traces[i] = t.Reader
+	file, err := t.Bytes()
+	if err == nil {
 		d.sides[i], err = report.NewSide(label, file)
 	}
 	return err
@@ -252,9 +238,9 @@ func stepLine(t *trace.Reader, s *trace.Step) (string, error) {
 
 // each leaves out one fault after the other.
 func (d *differ) each(asJSON bool) error {
-	plan := d.runner.plan
+	plan := d.Plan
 	if len(plan.Faults) == 0 {
-		return fmt.Errorf("%s has no faults to leave out", d.source)
+		return fmt.Errorf("%s has no faults to leave out", d.arguments())
 	}
 	if err := d.record(0, "with", plan); err != nil {
 		return err
@@ -269,9 +255,9 @@ func (d *differ) each(asJSON bool) error {
 		}
 		p := removeFault(plan, i)
 		one := leftOutJSON{Fault: d.newFault(i, e)}
-		if err := d.scenario.Check(p); err != nil {
+		if err := d.Scenario.Check(p); err != nil {
 			one.Why = err.Error()
-			t.Add(strconv.Itoa(one.Number), e.When(), d.scenario.Rename(d.plan, e.String()), "", "cannot be left out: "+one.Why)
+			t.Add(strconv.Itoa(one.Number), e.When(), d.Scenario.Rename(d.Plan, e.String()), "", "cannot be left out: "+one.Why)
 		} else {
 			if err := d.record(1, "without", p); err != nil {
 				return err
@@ -293,7 +279,7 @@ func (d *differ) each(asJSON bool) error {
 			case h.Property != "":
 				verdict = "same violation"
 			}
-			t.Add(strconv.Itoa(one.Number), e.When(), d.scenario.Rename(d.plan, e.String()), differs, verdict)
+			t.Add(strconv.Itoa(one.Number), e.When(), d.Scenario.Rename(d.Plan, e.String()), differs, verdict)
 		}
 		all.Without = append(all.Without, one)
 	}
@@ -327,7 +313,7 @@ func runLine(h *trace.Header) string {
 
 // newFault is a fault of a plan, with its times.
 func (d *differ) newFault(i int, e nemesis.Event) report.Fault {
-	return report.Fault{Number: i + 1, Text: e.When() + "  " + d.scenario.Rename(d.plan, e.String())}
+	return report.Fault{Number: i + 1, Text: e.When() + "  " + d.Scenario.Rename(d.Plan, e.String())}
 }
 
 func faultText(f report.Fault) string { return fmt.Sprintf("%d  %s", f.Number, f.Text) }
@@ -376,7 +362,7 @@ type sideJSON struct {
 
 func newSideJSON(t *trace.Reader) sideJSON {
 	h := t.Header()
-	return sideJSON{"", h.Verdict, h.Property, h.Step, h.Steps, time.Duration(h.Virtual).Seconds(), hashText(h.Hash)}
+	return sideJSON{"", h.Verdict, h.Property, h.Step, h.Steps, time.Duration(h.Virtual).Seconds(), replay.FormatHash(h.Hash)}
 }
 
 func (d *differ) json() diffJSON {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
-	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/internal/search/exhaust"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
@@ -37,13 +37,13 @@ search is incomplete or some runs were undecided; 130 it was interrupted.`
 
 func (a *app) newExhaustive(c *cobra.Command, noun string, ops int, startUsage string) *exhaustive {
 	return &exhaustive{
-		runner: runner{app: a}, noun: noun, which: newChoice(c, "start from", "this file, with its faults and operations"),
+		runner: runner{input: input{app: a}}, noun: noun, which: a.newChoice(c),
 		ops:      newCount(c, "ops", "use the first N operations of the seed's plan", ops, 0, 100_000),
 		limit:    newCount(c, "limit", "stop after N "+noun+"s", exhaust.DefaultLimit, 1, 1<<30),
 		start:    newOption(c, "start", "TIME", startUsage, planTime),
 		spent:    newOption(c, "for", "TIME", "stop after this long, such as 10m", span),
 		workers:  newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount),
-		findings: newOption(c, "findings", "DIR", `save failing plans in this directory (default "findings")`, path),
+		findings: newOption(c, "findings", "DIR", `save failing plans in this directory (default "findings")`, path).alias(c, "out"),
 		asJSON:   newSwitch(c, "print JSON: one object"),
 	}
 }
@@ -79,33 +79,34 @@ func planTime(text string) (time.Duration, error) {
 const smallCluster = 3
 
 // choosePlan reads the plan of a file or a seed, by default seed 1.
-func (e *exhaustive) choosePlan(args []string) error {
-	if err := exclude(e.which.command, "ops", "plan", "a plan lists its operations"); err != nil {
-		return err
-	}
-	if e.which.plan.given {
-		return e.from(e.which, args)
-	}
+func (e *exhaustive) choosePlan(args []string) (err error) {
 	seed := cmp.Or(e.which.seed.value, 1)
-	if err := e.fromSeed(e.which.sized(args), seed); err != nil {
+	e.which.seed.value = seed
+	e.input, err = e.which.open(args, resolvePlan)
+	switch {
+	case err != nil:
 		return err
+	case e.File != "" && e.ops.given:
+		return fmt.Errorf("--ops and the file %s cannot be combined: a plan lists its operations", e.File)
+	case e.File != "":
+		return nil
 	}
-	if sizes := e.scenario.Space.Nodes; sizes.Min < sizes.Max {
-		small := *e.scenario
+	if sizes := e.Scenario.Space.Nodes; sizes.Min < sizes.Max {
+		small := *e.Scenario
 		size := min(max(smallCluster, sizes.Min), sizes.Max)
 		small.Space.Nodes, small.Space.Small = nemesis.Range[int]{Min: size, Max: size}, 0
-		e.plan = small.Plan(seed)
+		e.Plan = small.Plan(seed)
 	}
-	if n := len(e.plan.Ops); e.ops.given && e.ops.value > n {
+	if n := len(e.Plan.Ops); e.ops.given && e.ops.value > n {
 		return fmt.Errorf("--ops: the plan of seed %d has %s; ask for at most that, or draw more with %s@operations=%d",
-			seed, plural(n, "operation"), e.scenario.Name, e.ops.value)
+			seed, plural(n, "operation"), e.Scenario.Name, e.ops.value)
 	}
 	return nil
 }
 
 func (e *exhaustive) warnUnlessTolerated(tolerated bool, faults string) {
 	if !tolerated {
-		fmt.Fprintf(e.stderr, "%s: warning: sweeps of %s inject no %s, so a failure may not be a bug\n", e.name, e.scenario.Name, faults)
+		e.warnf("sweeps of %s inject no %s, so a failure may not be a bug", e.Scenario.Name, faults)
 	}
 }
 
@@ -136,7 +137,7 @@ func (e *exhaustive) runSearch(first bool, search func(context.Context, exhaust.
 		Watchdog: harness.ExitWatchdog(e.stderr), Progress: e.newProgressLog(),
 	})
 	if errors.Is(err, exhaust.ErrDiverged) {
-		fmt.Fprintf(e.stderr, "%s: %s: %v\n", e.name, e.scenario.Name, err)
+		fmt.Fprintf(e.stderr, "%s: %s: %v\n", e.name, e.Scenario.Name, err)
 		e.escalate(exitNondeterministic)
 		return nil
 	}
@@ -198,7 +199,7 @@ type savedFailure struct {
 }
 
 func (e *exhaustive) reportSearch(res searchResult, stoppedBy string, dir *folder) error {
-	p, o := &e.plan, res.outcome
+	p, o := &e.Plan, res.outcome
 	failures := []savedFailure{}
 	for _, f := range o.Failures {
 		saved, err := e.saveFailure(f, dir)
@@ -262,7 +263,7 @@ func (e *exhaustive) describeVerdict(o *exhaust.Outcome, stoppedBy string) strin
 func (e *exhaustive) saveFailure(f *exhaust.Failure, dir *folder) (savedFailure, error) {
 	res := &f.Result
 	res.Plan.Build = harness.ThisBuild()
-	res.Plan.Baseline = nemesis.Baseline{Digest: e.scenario.Digest, Property: res.Property, Symptom: res.Symptom}
+	res.Plan.Baseline = nemesis.Baseline{Digest: e.Scenario.Digest, Property: res.Property, Symptom: res.Symptom}
 	name := findingName(key{res.Scenario, res.Signature()}, res.Seed)
 	file := filepath.Join(dir.path, name+"."+e.which.command.Name()+".json")
 	data, err := res.Plan.JSON()
@@ -270,8 +271,8 @@ func (e *exhaustive) saveFailure(f *exhaust.Failure, dir *folder) (savedFailure,
 		return savedFailure{}, err
 	}
 	dir.writeFile(file, data)
-	r := &runner{app: e.app, scenario: e.scenario, plan: res.Plan, result: res, source: "--plan " + cmdline.Quote(file)}
-	if r.failure, err = e.scenario.Confirm(res); err != nil {
+	r := &runner{input: input{app: e.app, Run: &replay.Run{Scenario: e.Scenario, Plan: res.Plan, File: file}}, result: res}
+	if r.failure, err = e.Scenario.Confirm(res); err != nil {
 		return savedFailure{}, err
 	}
 	r.escalateForVerdict()

@@ -1,16 +1,14 @@
 package cli
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 	"github.com/seedbed-sim/seedbed/internal/inspect/story"
@@ -22,7 +20,7 @@ import (
 
 func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "explain SCENARIO --seed N [--nodes N] [--against REV] | --plan FILE | TRACE [--value V] [--branches N] [--report FILE] [--json]",
+		Use:   "explain RUN [--value V] [--branches N] [--report FILE] [--out FILE] [--json]",
 		Short: "Explain the causes of a violation, or the origin of a value.",
 		Long: `Run one seed or plan, or read a trace of any scenario, and explain its violation in sentences. The explanation lists the
 operations that expose the violation, or the causally earlier events on the same key or entry. It adds the outages,
@@ -31,7 +29,8 @@ to explain.
 
 For real programs the explanation is a timeline of at most 40 lines: the faults, disk errors, lost writes, deletions, log
 lines, blocked goroutines and requests that the violation probably depends on, each with the code that made it. A trace
-alone gives no goroutines, no function names, and no comparison of its log with those of passing runs.
+alone gives no goroutines, no function names, and no comparison of its log with those of passing runs; with --branches
+or --report its plan is run again.
 
 For a seed or a plan, the explanation includes the moment at which the run became doomed. To find it, the run is repeated
 up to various steps and continued with other random draws and faults. A plot shows how many of these branches fail in the
@@ -42,39 +41,34 @@ the facts that nodes emitted about it, and any duplicates. Give it as the trace 
 or an operation such as #12.`,
 		Example: a.examples(
 			"explain {scenario} --seed 7", "",
-			"explain --plan findings/some-finding.json", "explain a sweep's finding",
+			"explain findings/some-finding.json", "explain a sweep's finding",
 			"explain {scenario} --seed 7 --value '#12'", "follow operation 12",
 			"explain 7.trace --value 4711", "follow the value 4711 through a trace"),
-		ValidArgsFunction: a.completeScenarios,
 	}
-	which := newChoice(c, "explain", "this file")
+	which := a.newChoice(c)
 	value := newOption(c, "value", "V", "follow this value through the run", oneWord)
 	b := newBranching(c, fmt.Sprintf("run this many branches; 0 for none (default %d for a real program, and up to %d for a model)",
 		verify.ProgramBranches, verify.ModelBranches))
 	page := newOption(c, "report", "FILE", "write an HTML report with the plot to this file", path)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		if !which.seed.given && !which.plan.given && len(args) == 1 && isTrace(args[0]) {
-			if b.budget.value > 0 || page.given {
-				return errors.New("--branches and --report run the scenario, which a trace cannot; give --seed N or --plan FILE")
-			}
-			file, err := trace.OpenFile(args[0])
-			if err != nil {
-				return err
-			}
-			defer file.Close()
-			return a.explainTrace(file.Reader, args[0], value.value, asJSON.value)
+		in, err := which.open(args, preferTrace)
+		if err != nil {
+			return err
+		}
+		if in.Recorded != nil && b.budget.value == 0 && !page.given {
+			return a.explainTrace(in.Recorded.Reader, in.File, value.value, asJSON.value)
 		}
 		if err := exclude(c, "value", "branches", "branches explain a violation, not a value"); err != nil {
 			return err
 		}
-		r := runner{app: a, page: page.value}
-		if err := r.from(which, args); err != nil {
+		if _, err := in.Reproduce(); err != nil {
 			return err
 		}
+		r := runner{input: in, page: page.value}
 		return r.explain(value.value, b, asJSON.value)
 	}
-	return c
+	return a.withOut(c, outRoute{".html", page})
 }
 
 // oneWord reads a word of a recording.
@@ -87,7 +81,7 @@ func oneWord(text string) (string, error) {
 
 // storyJSON is a story as JSON.
 type storyJSON struct {
-	resultJSON
+	replay.Result
 	Chance *chance.Curve     `json:"chance,omitempty"`
 	Story  []report.Sentence `json:"story"`
 	programsJSON
@@ -153,32 +147,29 @@ func (a *app) explainTrace(t *trace.Reader, file, value string, asJSON bool) (er
 
 // explain runs the plan, recorded, and tells its story.
 func (r *runner) explain(value string, b branching, asJSON bool) error {
-	if err := writable("report", r.page, "plan", r.file); err != nil {
+	if err := r.checkOutput("report", r.page); err != nil {
 		return err
 	}
-	t, recorded, err := r.record()
+	t, result, err := r.Record()
 	if err != nil {
 		return err
 	}
+	r.result = result
 	if !r.result.Expected {
 		r.escalate(exitViolated)
 	}
-	j := storyJSON{resultJSON: newResultJSON(r.result)}
+	j := storyJSON{Result: replay.NewResult(r.result)}
 	var programs *story.Story
 	if value != "" {
-		j.Story, err = tell(t, value)
-	} else if j.Chance, err = r.measureChance(t, b); err == nil {
-		programs, j.Story, err = r.tellStory(t, j.Chance)
+		j.Story, err = tell(t.Reader, value)
+	} else if j.Chance, err = r.measureChance(t.Reader, b); err == nil {
+		programs, j.Story, err = r.tellStory(t.Reader, j.Chance)
 	}
 	if err != nil {
 		return err
 	}
 	if r.page != "" {
-		page, err := story.Page(recorded, programs, report.About{Commands: r.commands(), Chance: j.Chance})
-		if err != nil {
-			return err
-		}
-		if err := writeFile("report", r.page, func(w io.Writer) error { _, err := w.Write(page); return err }); err != nil {
+		if err := writePage("report", r.page, t, programs, report.About{Commands: r.commands(), Chance: j.Chance}); err != nil {
 			return err
 		}
 	}
@@ -190,19 +181,9 @@ func (r *runner) explain(value string, b branching, asJSON bool) error {
 		_, err := fmt.Fprint(r.stdout, programs)
 		return err
 	}
-	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", r.result.Scenario, r.plan.Seed, r.result.Line())
+	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", r.result.Scenario, r.Plan.Seed, r.result.Line())
 	r.printChance(j.Chance)
 	return report.WriteStory(r.stdout, j.Story)
-}
-
-// record runs the plan, and returns its trace, open and as a file.
-func (r *runner) record() (t *trace.Reader, recorded []byte, err error) {
-	var file bytes.Buffer
-	if r.result, err = r.scenario.Record(r.plan, harness.Options{Watchdog: harness.ExitWatchdog(r.stderr)}, &file); err != nil {
-		return nil, nil, err
-	}
-	t, err = trace.Open(bytes.NewReader(file.Bytes()), int64(file.Len()))
-	return t, file.Bytes(), err
 }
 
 // tellStory returns the sentences of the run's story, and all of it if real programs violate a property. curve may be nil.
@@ -211,7 +192,7 @@ func (r *runner) tellStory(t *trace.Reader, curve *chance.Curve) (*story.Story, 
 		sentences, err := report.Story(t)
 		return nil, sentences, err
 	}
-	s, err := story.Tell(story.Input{Trace: t, Scenario: r.scenario, Result: r.result, Chance: curve, Program: r.again, Source: r.source})
+	s, err := story.Tell(story.Input{Trace: t, Scenario: r.Scenario, Result: r.result, Chance: curve, Program: r.again, Source: r.arguments()})
 	if err != nil {
 		return nil, nil, err
 	}

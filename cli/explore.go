@@ -14,7 +14,7 @@ import (
 
 func (a *app) exploreCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "explore SCENARIO [--seed N] [--nodes N] [--ops N] | --plan FILE [--depth N] [--reorderings N] [--crashes N] [--json]",
+		Use:   "explore SCENARIO|RUN [--ops N] [--depth N] [--reorderings N] [--crashes N] [--json]",
 		Short: "Run a model under every schedule within small bounds.",
 		Long: `Search the schedules of a model exhaustively. A schedule is a sequence of up to --depth moves, each of which delivers
 a message or lets time pass until the next timer. By default messages arrive at once, in the order of sending. A schedule
@@ -30,7 +30,6 @@ Schedules with fewer deviations are tried first. A failure is saved as a plan, f
 			"explore {scenario}", "one reordering and one crash in 16 moves",
 			"explore {scenario} --crashes 0 --reorderings 3", "",
 			"explore {scenario} --depth 30 --drops 1 --for 10m", "report how far the search gets"),
-		ValidArgsFunction: a.completeScenarios,
 	}
 	const most = 100 // deviations of one kind; no search with nearly as many ends
 	e := a.newExhaustive(c, "schedule", 2, "begin the moves and operations at this virtual time (default: 1s, or 0s without operations)")
@@ -46,7 +45,7 @@ Schedules with fewer deviations are tried first. A failure is saved as a plan, f
 		if err := e.choosePlan(args); err != nil {
 			return err
 		}
-		tolerance := exhaust.ToleranceOf(&e.scenario.Space)
+		tolerance := exhaust.ToleranceOf(&e.Scenario.Space)
 		if !crashes.given && tolerance.Crashes {
 			crashes.value = 1
 		}
@@ -56,11 +55,11 @@ Schedules with fewer deviations are tried first. A failure is saved as a plan, f
 		b := exhaust.ScheduleBounds{Depth: depth.value, Start: e.chooseFirstMove(), Window: window.value, Unreduced: unreduced.value}
 		b.Reorderings, b.Crashes = int32(reorderings.value), int32(crashes.value)
 		b.Drops, b.Duplicates = int32(drops.value), int32(duplicates.value)
-		if e.file == "" {
-			e.plan = exhaust.SchedulePlan(e.scenario, e.plan, e.ops.value, b.Start)
+		if e.File == "" {
+			e.Plan = exhaust.SchedulePlan(e.Scenario, e.Plan, e.ops.value, b.Start)
 		}
 		return e.runSearch(!all.value, func(ctx context.Context, o exhaust.Options) (searchResult, error) {
-			r, err := exhaust.Schedules(ctx, e.scenario, e.plan, b, o)
+			r, err := exhaust.Schedules(ctx, e.Scenario, e.Plan, b, o)
 			if err != nil {
 				return searchResult{}, err
 			}
@@ -72,13 +71,13 @@ Schedules with fewer deviations are tried first. A failure is saved as a plan, f
 
 // chooseFirstMove gives a cluster time to form before its operations, which would otherwise spend the moves on retries.
 func (e *exhaustive) chooseFirstMove() time.Duration {
-	switch calm := e.scenario.Space.Calm; {
+	switch calm := e.Scenario.Space.Calm; {
 	case e.start.given:
 		return e.start.value
-	case len(e.plan.Ops) == 0 || e.ops.value == 0:
+	case len(e.Plan.Ops) == 0 || e.ops.value == 0:
 		return calm
-	case e.file != "":
-		return max(calm, e.plan.Ops[0].At)
+	case e.File != "":
+		return max(calm, e.Plan.Ops[0].At)
 	default:
 		return max(calm, time.Second)
 	}

@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -21,9 +20,9 @@ func (a *app) exportCommand() *cobra.Command {
 		formats.Add("  "+f.Name, f.Doc)
 	}
 	c := &cobra.Command{
-		Use:   "export FILE --format FORMAT [--out FILE] [--from-step K] [--to-step K]",
-		Short: "Convert a trace for other tools.",
-		Long: a.fill(`Convert a trace, or a range of its steps, to a format that other tools read:
+		Use:   "export RUN --format FORMAT [--out FILE] [--from-step K] [--step K]",
+		Short: "Convert a run for other tools.",
+		Long: a.fill(`Convert a run's trace, or a range of its steps, to a format that other tools read:
 
 ` + formats.String() + `
 A ShiViz log begins with the regular expression that parses it, which ShiViz picks up from an uploaded file. A history
@@ -33,48 +32,30 @@ in this build. The history of a range of steps may lack the writes that its read
 			"run {scenario} --seed 7 --trace 7.trace", "record a trace",
 			"export 7.trace --format perfetto --out 7.json", "open it at ui.perfetto.dev",
 			"export 7.trace --format jepsen --out 7.edn", "the history of its clients",
-			"export 7.trace --format mermaid --from-step 40 --to-step 90", "a sequence diagram of some steps"),
+			"export 7.trace --format mermaid --from-step 40 --step 90", "a sequence diagram of some steps"),
 	}
-	window := newWindow(c, "export")
+	openWindow := a.newWindow(c, "export")
 	format := newOption(c, "format", "FORMAT", "the output format", named("format", export.Formats, formatName))
-	out := newOption(c, "out", "FILE", "write to this file, not to standard output", path)
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		switch {
-		case len(args) != 1:
-			return fmt.Errorf("export takes one file, not %d", len(args))
-		case !format.given:
+		if !format.given {
 			return fmt.Errorf("export needs --format; choose one of %s", collect.Join(export.Formats, ", ", formatName))
 		}
-		file, err := trace.OpenFile(args[0])
+		w, err := openWindow(args)
 		if err != nil {
 			return err
 		}
-		defer file.Close()
-		header := file.Header()
-		run := export.Run{Trace: file.Reader}
-		if run.First, run.Last, err = window(args[0], &header); err != nil {
-			return err
-		}
-		if err := writable("out", out.value, "trace", args[0]); err != nil {
-			return err
-		}
+		run := export.Run{Trace: w.trace.Reader, First: w.first, Last: w.last}
 		if format.value.History {
-			if run.History, err = a.history(header); err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
+			if run.History, err = a.history(w.trace.Header()); err != nil {
+				return fmt.Errorf("%s: %w", w.Run, err)
 			}
 		}
-		write := func(w io.Writer) error {
-			if err := format.value.Write(w, run); err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
-			}
-			return nil
+		if err := format.value.Write(a.stdout, run); err != nil {
+			return fmt.Errorf("%s: %w", w.Run, err)
 		}
-		if out.given {
-			return writeFile("out", out.value, write)
-		}
-		return write(a.stdout)
+		return nil
 	}
-	return c
+	return a.withOut(c)
 }
 
 // history is that of a recorded run, with the values of its operations.

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
@@ -51,6 +51,26 @@ func newFlag(c *cobra.Command, name, usage string) *option[bool] {
 	return o
 }
 
+// alias adds another spelling of the flag. The option's name becomes the spelling that was typed, for error messages.
+func (o *option[T]) alias(c *cobra.Command, name string) *option[T] {
+	c.Flags().Func(name, fmt.Sprintf("the same as --%s `%s`", o.name, o.kind), func(text string) error {
+		if o.given && o.name != name {
+			return &cmdline.FlagError{Err: fmt.Errorf("--%s and --%s are the same flag; give one", o.name, name)}
+		}
+		o.name = name
+		return o.Set(text)
+	})
+	return o
+}
+
+// pointer returns the value, or nil if the flag was not given.
+func (o *option[T]) pointer() *T {
+	if !o.given {
+		return nil
+	}
+	return &o.value
+}
+
 // Set implements pflag.Value, as do the methods below.
 func (o *option[T]) Set(text string) (err error) {
 	if o.given {
@@ -72,26 +92,6 @@ func exclude(c *cobra.Command, one, other, why string) error {
 		return fmt.Errorf("--%s and --%s cannot be combined: %s", one, other, why)
 	}
 	return nil
-}
-
-// choice says which run is meant: that of a seed, or of a plan in a file.
-type choice struct {
-	command *cobra.Command
-	seed    *option[uint64]
-	sized   func(names []string) []string
-	plan    *option[string]
-}
-
-// newChoice adds --seed, --nodes and --plan to a command that does something to a run: it runs, shrinks or explains it.
-func newChoice(c *cobra.Command, does, file string) *choice {
-	return &choice{c, newOption(c, "seed", "N", does+" the plan generated from this seed (1 or more)", oneSeed), newNodes(c),
-		newOption(c, "plan", "FILE", does+" the plan in "+file, path)}
-}
-
-// check refuses to be told twice which run is meant.
-func (w *choice) check() error {
-	return cmp.Or(exclude(w.command, "seed", "plan", "a plan includes its seed"), exclude(w.command, "nodes", "plan", "a plan fixes the number of nodes"),
-		exclude(w.command, "against", "plan", "a plan includes its revision"))
 }
 
 // named reads the name of one of a list; the error says what there are.
@@ -216,4 +216,34 @@ func nodeName(text string) (string, error) {
 		return sim.NodeID(n).String(), nil
 	}
 	return text, nil
+}
+
+// virtualTime parses a time since the start of a run.
+func virtualTime(text string) (clock.Time, error) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 {
+		return 0, fmt.Errorf("%q is not a virtual time; use a number with a unit, such as 12.5s", text)
+	}
+	return clock.Time(d), nil
+}
+
+// inclusiveTime is virtualTime for the end of a range. Times are printed in whole milliseconds, so such a time stands for the
+// whole millisecond.
+func inclusiveTime(text string) (clock.Time, error) {
+	t, err := virtualTime(text)
+	if end := t.Add(time.Millisecond - 1); time.Duration(t)%time.Millisecond == 0 && end > t {
+		return end, err
+	}
+	return t, err
+}
+
+// number reads one from least to most.
+func number(least, most int) func(text string) (int, error) {
+	return func(text string) (int, error) {
+		n, err := strconv.Atoi(text)
+		if err != nil || n < least || n > most {
+			return 0, fmt.Errorf("%q is not a number from %d to %d", text, least, most)
+		}
+		return n, nil
+	}
 }

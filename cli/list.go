@@ -11,7 +11,7 @@ import (
 
 func (a *app) listCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "list [--json]",
+		Use:   "list [--out FILE] [--json]",
 		Short: "List the scenarios.",
 		Long: `List the scenarios by name. A demonstration is broken on purpose and must violate the property that it names. All
 other scenarios must satisfy all of their properties.`,
@@ -29,7 +29,7 @@ other scenarios must satisfy all of their properties.`,
 		}
 		return t.Write(a.stdout)
 	}
-	return c
+	return a.withOut(c)
 }
 
 type scenarioJSON struct {

@@ -27,7 +27,7 @@ const leastRanges = 5
 
 func (a *app) mutantsCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "mutants [MODEL|NAME…] [--ranges N] [--seeds N] [--shrink N] [--workers N] [--write FILE] [--mixes] [--json]",
+		Use:   "mutants [MODEL|NAME…] [--ranges N] [--seeds N] [--shrink N] [--workers N] [--out FILE] [--mixes] [--json]",
 		Short: "Inject known bugs into the models and count the seeds needed to find each.",
 		Long: `Inject known bugs into the models, one at a time, and count the seeds that a sweep needs to find each. This tests the
 testbed: the command fails if a bug goes undetected, or is detected only by a property that its mutant does not name.
@@ -48,15 +48,15 @@ it does not compile; 130 interrupted.`,
 		Example: a.examples(
 			"mutants raft/figure8", "one mutant",
 			"mutants raft wal", "the mutants of two models",
-			"mutants --write mutants.md", "all mutants, with a Markdown report",
-			"mutants raft --write mutants.md", "update one model's rows in that report",
-			"mutants --mixes --write swarm-mixes.md", "compare swarm testing with other fault mixes"),
+			"mutants --out mutants.md", "all mutants, with a Markdown report",
+			"mutants raft --out mutants.md", "update one model's rows in that report",
+			"mutants --mixes --out swarm-mixes.md", "compare swarm testing with other fault mixes"),
 	}
 	ranges := newOption(c, "ranges", "N", fmt.Sprintf("sweep this many ranges of seeds per mutant (default %d)", leastRanges), number(1, 1000))
 	seeds := newOption(c, "seeds", "N", "give up on a range after this many seeds (default 5000)", number(1, 1_000_000))
 	shrink := newOption(c, "shrink", "N", "shrink the first detection in at most this many runs; 0 disables shrinking (default 1000)", number(0, 1_000_000))
 	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
-	page := newOption(c, "write", "FILE", "write a Markdown report to this file, keeping the rows of mutants that are not named", path)
+	page := newOption(c, "write", "FILE", "write a Markdown report to this file, keeping the rows of mutants that are not named", path).alias(c, "out")
 	mixes := c.Flags().Bool("mixes", false, "compare the swarm with other mixes of faults")
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, patterns []string) error {
@@ -76,7 +76,7 @@ it does not compile; 130 interrupted.`,
 		case *mixes:
 			return a.compareMixes(b, patterns, page.value, asJSON.value)
 		case page.given && b.Ranges < leastRanges:
-			return fmt.Errorf("--write needs medians over at least %d ranges, not %d", leastRanges, b.Ranges)
+			return fmt.Errorf("--%s needs medians over at least %d ranges, not %d", page.name, leastRanges, b.Ranges)
 		}
 		return a.runMutants(b, patterns, page.value, asJSON.value)
 	}
@@ -257,16 +257,5 @@ func (a *app) showBench(b *mutants.Bench) (done func()) {
 		if bar != nil {
 			bar.Finish()
 		}
-	}
-}
-
-// number reads one from least to most.
-func number(least, most int) func(text string) (int, error) {
-	return func(text string) (int, error) {
-		n, err := strconv.Atoi(text)
-		if err != nil || n < least || n > most {
-			return 0, fmt.Errorf("%q is not a number from %d to %d", text, least, most)
-		}
-		return n, nil
 	}
 }

@@ -36,7 +36,7 @@ func (d *differ) tryOtherSeeds(all *eachJSON, t *cmdline.Table) {
 		}
 	}
 	all.Chances = countTrials(all.Needed+1, longest)
-	plan := d.runner.plan
+	plan := d.Plan
 	all.Came = d.countViolations(plan, all.Property, all.Chances)
 	for i := range all.Without {
 		one := &all.Without[i]
@@ -83,7 +83,7 @@ func (d *differ) countViolations(p nemesis.Plan, property string, chances int) i
 			for seed := next.Add(1); seed <= int64(chances); seed = next.Add(1) {
 				p := p
 				p.Seed = uint64(seed)
-				if d.scenario.Run(p, harness.Options{}).Property == property {
+				if d.Scenario.Run(p, harness.Options{}).Property == property {
 					came.Add(1)
 				}
 			}

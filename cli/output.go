@@ -23,7 +23,7 @@ type outputFlags struct {
 
 func newOutputFlags(c *cobra.Command) outputFlags {
 	return outputFlags{
-		findings: newOption(c, "findings", "DIR", `save findings in this directory (default "findings")`, path),
+		findings: newOption(c, "findings", "DIR", `save findings in this directory (default "findings")`, path).alias(c, "out"),
 		tally:    newOption(c, "tally", "FILE", "save the results in this file, for merge", path),
 		junit:    newOption(c, "junit", "FILE", "also write a JUnit XML report, with a test case per scenario", path),
 		asJSON:   newSwitch(c, "print JSON: one object"),

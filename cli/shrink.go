@@ -1,8 +1,8 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -14,18 +14,18 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
-	"github.com/seedbed-sim/seedbed/trace"
 )
 
 func (a *app) shrinkCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "shrink SCENARIO --seed N [--nodes N] [--against REV] | --plan FILE [--runs R] [--out FILE] [--workers N] [--json]",
+		Use:   "shrink RUN [--runs R] [--out FILE] [--workers N] [--json]",
 		Short: "Minimize the plan of a failing run.",
 		Long: fmt.Sprintf(`Search for a smaller plan that violates the same property as a failing seed or plan: first with fewer faults,
 operations, nodes and clients, then with simpler numbers. The result depends only on the plan and the limit on runs
-(--runs, by default %d), not on the machine. It is rerun, printed, and saved for "run --plan" in
+(--runs, by default %d), not on the machine. It is rerun, printed, and saved in
 SCENARIO-seed-N.shrunk.json, or in the file named by --out.
 
 The smaller plan may have a different root seed, and therefore different delays and losses. Faults beyond those that the
@@ -35,24 +35,21 @@ Exit codes: 0 the plan was shrunk or is already minimal; 2 the plan does not fai
 130 interrupted before a smaller plan was found.`, harness.DefaultShrinkRuns),
 		Example: a.examples(
 			"shrink {scenario} --seed 76", "",
-			"shrink --plan findings/some-finding.json", "shrink a sweep's finding",
+			"shrink findings/some-finding.json", "shrink a sweep's finding",
 			"shrink {scenario} --seed 76 --runs 200 --out small.json", "",
-			"run --plan small.json", "run the result"),
-		ValidArgsFunction: a.completeScenarios,
+			"run small.json", "run the result"),
 	}
-	which := newChoice(c, "shrink", "this file")
+	which := a.newChoice(c)
 	runs := newOption(c, "runs", "R", fmt.Sprintf("try at most this many runs (default %d)", harness.DefaultShrinkRuns), number(1, 1_000_000))
 	out := newOption(c, "out", "FILE", "save the smallest plan in this file", path)
 	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		s := shrinker{runner: &runner{app: a}, budget: harness.DefaultShrinkRuns, workers: workers.value, out: out.value}
-		if err := s.from(which, args); err != nil {
+		in, err := which.open(args, resolvePlan)
+		if err != nil {
 			return err
 		}
-		if runs.given {
-			s.budget = runs.value
-		}
+		s := shrinker{runner: &runner{input: in}, budget: cmp.Or(runs.value, harness.DefaultShrinkRuns), workers: workers.value, out: out.value}
 		if err := s.run(); err != nil {
 			return err
 		}
@@ -79,9 +76,9 @@ type shrinker struct {
 
 func (s *shrinker) run() error {
 	if s.out == "" {
-		s.out = fmt.Sprintf("%s-seed-%d.shrunk.json", fileName(s.scenario.Name), s.plan.Seed)
+		s.out = fmt.Sprintf("%s-seed-%d.shrunk.json", fileName(s.Scenario.Name), s.Plan.Seed)
 	}
-	if err := writable("out", s.out, "plan", s.file); err != nil {
+	if err := s.checkOutput("out", s.out); err != nil {
 		return err
 	}
 	if _, err := os.Stat(filepath.Dir(s.out)); err != nil {
@@ -89,12 +86,12 @@ func (s *shrinker) run() error {
 	}
 	ctx, stop := interruptContext()
 	defer stop()
-	dog := harness.ExitWatchdog(s.stderr)
-	first := s.scenario.Watched(s.plan, harness.Options{}, dog)
+	dog := s.Watchdog
+	first := s.Scenario.Watched(s.Plan, harness.Options{}, dog)
 	show, done := s.progress()
 	start := time.Now()
 	var err error
-	s.small, err = s.scenario.Shrink(ctx, &first, harness.ShrinkOptions{
+	s.small, err = s.Scenario.Shrink(ctx, &first, harness.ShrinkOptions{
 		Runs: s.budget, Workers: s.workers, Watchdog: dog, Progress: show,
 	})
 	s.wall, s.interrupted = time.Since(start), ctx.Err() != nil
@@ -102,7 +99,7 @@ func (s *shrinker) run() error {
 	if err != nil {
 		return err
 	}
-	plan, err := verify.Measure(ctx, s.scenario, &s.small.Failure.First, verify.Options{Workers: s.workers, Watchdog: dog})
+	plan, err := verify.Measure(ctx, s.Scenario, &s.small.Failure.First, verify.Options{Workers: s.workers, Watchdog: dog})
 	if err != nil {
 		return err
 	}
@@ -112,8 +109,8 @@ func (s *shrinker) run() error {
 	if err != nil {
 		return err
 	}
-	if err := trace.WriteFile(s.out, func(w io.Writer) error { _, err := w.Write(data); return err }); err != nil {
-		return fmt.Errorf("--out: %w", err)
+	if err := writeBytes("out", s.out, data); err != nil {
+		return err
 	}
 	switch {
 	case s.small.Failure.Divergence != nil:
@@ -153,7 +150,7 @@ func planSize(p *nemesis.Plan) string {
 
 func (s *shrinker) print() error {
 	first, small, plan := s.small.First, &s.small.Failure.First, s.small.Plan()
-	fmt.Fprintf(s.stdout, "%s seed=%d  %s\n", first.Scenario, s.plan.Seed, first.Property)
+	fmt.Fprintf(s.stdout, "%s seed=%d  %s\n", first.Scenario, s.Plan.Seed, first.Property)
 	fmt.Fprintf(s.stdout, "  from  %s, %d steps\n", planSize(&first.Plan), first.Steps)
 	fmt.Fprintf(s.stdout, "  to    %s, %d steps\n", planSize(plan), small.Steps)
 	fmt.Fprintf(s.stdout, "  in    %s, %d of them for the structure, and %s\n",
@@ -164,36 +161,36 @@ func (s *shrinker) print() error {
 	if s.baseline.Schedules > 0 {
 		fmt.Fprintf(s.stdout, "  rate  %s\n", rateText(s.baseline))
 	}
-	fmt.Fprintf(s.stdout, "  kept  %s\n\n%s\n", s.out, s.scenario.Rename(*plan, plan.String()))
+	fmt.Fprintf(s.stdout, "  kept  %s\n\n%s\n", s.out, s.Scenario.Rename(*plan, plan.String()))
 	return s.small.Failure.Write(s.stdout, s.again())
 }
 
 // again is the line that repeats the smallest failure.
 func (s *shrinker) again() string {
-	return fmt.Sprintf("%s run --plan %s%s", s.app.again, cmdline.Quote(s.out), untilStep(s.scenario, &s.small.Failure.First, s.small.Failure))
+	return fmt.Sprintf("%s run --plan %s%s", s.app.again, cmdline.Quote(s.out), untilStep(s.Scenario, &s.small.Failure.First, s.small.Failure))
 }
 
 // shrinkJSON is the smallest failure, and how it came about.
 type shrinkJSON struct {
-	Scenario      string    `json:"scenario"`
-	Seed          string    `json:"seed"` // of the plan that was shrunk
-	Property      string    `json:"property"`
-	Detail        string    `json:"detail"`
-	sizeJSON                // of the smallest plan
-	Before        sizeJSON  `json:"before"`
-	Early         sizeJSON  `json:"early"`          // of the smallest plan after the first hundred runs
-	Rate          *rateJSON `json:"rate,omitempty"` // of the smallest plan; absent after an interrupt
-	Budget        int       `json:"budget"`         // runs
-	Runs          int       `json:"runs"`
-	StructureRuns int       `json:"structure_runs"` // when it last had fewer faults, operations, nodes or clients
-	Seconds       float64   `json:"seconds"`        // by the wall clock
-	Interrupted   bool      `json:"interrupted"`
-	Deterministic bool      `json:"deterministic"`
-	Divergence    string    `json:"divergence,omitempty"`
-	File          string    `json:"file"` // the plan
-	Hash          string    `json:"hash"`
-	DeepHash      string    `json:"deep_hash"`
-	Again         string    `json:"again"`
+	Scenario      string       `json:"scenario"`
+	Seed          string       `json:"seed"` // of the plan that was shrunk
+	Property      string       `json:"property"`
+	Detail        string       `json:"detail"`
+	sizeJSON                   // of the smallest plan
+	Before        sizeJSON     `json:"before"`
+	Early         sizeJSON     `json:"early"`          // of the smallest plan after the first hundred runs
+	Rate          *replay.Rate `json:"rate,omitempty"` // of the smallest plan; absent after an interrupt
+	Budget        int          `json:"budget"`         // runs
+	Runs          int          `json:"runs"`
+	StructureRuns int          `json:"structure_runs"` // when it last had fewer faults, operations, nodes or clients
+	Seconds       float64      `json:"seconds"`        // by the wall clock
+	Interrupted   bool         `json:"interrupted"`
+	Deterministic bool         `json:"deterministic"`
+	Divergence    string       `json:"divergence,omitempty"`
+	File          string       `json:"file"` // the plan
+	Hash          string       `json:"hash"`
+	DeepHash      string       `json:"deep_hash"`
+	Again         string       `json:"again"`
 }
 
 type sizeJSON struct {
@@ -211,11 +208,11 @@ func sizeOf(r *harness.Result) sizeJSON {
 func (s *shrinker) json() shrinkJSON {
 	f := s.small.Failure
 	j := shrinkJSON{
-		Scenario: s.scenario.Name, Seed: strconv.FormatUint(s.plan.Seed, 10), Property: f.First.Property, Detail: f.First.Detail,
+		Scenario: s.Scenario.Name, Seed: strconv.FormatUint(s.Plan.Seed, 10), Property: f.First.Property, Detail: f.First.Detail,
 		sizeJSON: sizeOf(&f.First), Before: sizeOf(s.small.First), Early: sizeOf(s.small.Early), Budget: s.budget, Runs: s.small.Runs,
 		StructureRuns: s.small.StructureRuns, Seconds: s.wall.Seconds(), Interrupted: s.interrupted,
-		Deterministic: f.Divergence == nil, File: s.out, Hash: hashText(f.First.Hash), DeepHash: hashText(f.Again.DeepHash),
-		Again: s.again(), Rate: newRateJSON(s.baseline),
+		Deterministic: f.Divergence == nil, File: s.out, Hash: replay.FormatHash(f.First.Hash), DeepHash: replay.FormatHash(f.Again.DeepHash),
+		Again: s.again(), Rate: replay.NewRate(s.baseline),
 	}
 	if f.Divergence != nil {
 		j.Divergence = f.Divergence.String()

@@ -27,17 +27,17 @@ The run is replayed, and the programs' memory is read from outside, so looking n
 
 func (a *app) stacksCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "stacks SPEC --seed N | --plan FILE [--step K | --at TIME | --of K] [--suspects | --calls] [--node NODE] [--grep REGEXP] [--all] [--json]",
+		Use:   "stacks RUN [--step K | --at TIME | --of K] [--suspects | --calls] [--node NODE] [--grep REGEXP] [--all] [--out FILE] [--json]",
 		Short: "Show the goroutines of real programs at any step.",
 		Long:  stacksHelp,
 		Example: a.examples(
 			"stacks seedbed.yaml --seed 7", "all goroutines at the end of the run",
 			"stacks seedbed.yaml --seed 7 --at 4.5s --node n1 --grep Mutex", "",
-			"stacks --plan findings/some-finding.json --suspects", "those that may explain a hang",
+			"stacks findings/some-finding.json --suspects", "those that may explain a hang",
 			"stacks seedbed.yaml --seed 7 --of 1893", "the code that made a sync or a packet",
 			"stacks seedbed.yaml --seed 7 --calls --grep 'failed to'", "the code that logged a line"),
 	}
-	which := newChoice(c, "replay", "this file")
+	which := a.newChoice(c)
 	step := newOption(c, "step", "K", "stop after this step (default: the end of the run)", ordinal("step"))
 	at := newOption(c, "at", "TIME", "stop at this virtual time, such as 4.5s", inclusiveTime)
 	of := newOption(c, "of", "K", "show the stacks of the writes, syncs, sends and log lines behind this step", ordinal("step"))
@@ -54,10 +54,18 @@ func (a *app) stacksCommand() *cobra.Command {
 			exclude(c, "suspects", "calls", "one shows goroutines, the other system calls")); err != nil {
 			return err
 		}
-		q := stackQuery{runner: &runner{app: a}, node: node.value, pattern: pattern.value, all: all.value, asJSON: asJSON.value}
-		q.limit = stacks.Limit{Step: step.value, At: at.value}
-		if err := q.from(which, args); err != nil {
+		in, err := which.open(args, preferTrace)
+		if err != nil {
 			return err
+		}
+		stop, err := in.Reproduce()
+		if err != nil {
+			return err
+		}
+		q := stackQuery{input: in, node: node.value, pattern: pattern.value, all: all.value, asJSON: asJSON.value}
+		q.limit = stacks.Limit{Step: step.value, At: at.value}
+		if !step.given && !at.given {
+			q.limit.Step = stop
 		}
 		if err := q.checkPrograms(); err != nil {
 			return err
@@ -72,12 +80,12 @@ func (a *app) stacksCommand() *cobra.Command {
 		}
 		return q.showGoroutines()
 	}
-	return c
+	return a.withOut(c)
 }
 
 // stackQuery is one invocation of the stacks command.
 type stackQuery struct {
-	*runner
+	input
 	limit       stacks.Limit
 	node        string         // empty for all
 	pattern     *regexp.Regexp // nil for all
@@ -86,14 +94,14 @@ type stackQuery struct {
 
 // checkPrograms rejects a model, and a node that runs no program. All nodes have booted after the run's first instant.
 func (q *stackQuery) checkPrograms() error {
-	shot, err := stacks.Capture(q.scenario, q.plan, stacks.Limit{At: 1})
+	shot, err := stacks.Capture(q.Scenario, q.Plan, stacks.Limit{At: 1})
 	if err != nil {
 		return err
 	}
 	names := collect.Map(shot.Programs, func(p stacks.Program) string { return p.Name })
 	switch {
 	case len(names) == 0:
-		return fmt.Errorf("%s runs no real programs, so it has no goroutines; for a model, use trace", q.scenario.Name)
+		return fmt.Errorf("%s runs no real programs, so it has no goroutines; for a model, use trace", q.Scenario.Name)
 	case q.node != "" && !slices.Contains(names, q.node):
 		return fmt.Errorf("--node: %s runs no program; choose one of %s", q.node, strings.Join(names, ", "))
 	}
@@ -140,7 +148,7 @@ type callJSON struct {
 }
 
 func (q *stackQuery) showGoroutines() error {
-	shot, err := stacks.Capture(q.scenario, q.plan, q.limit)
+	shot, err := stacks.Capture(q.Scenario, q.Plan, q.limit)
 	if err != nil {
 		return err
 	}
@@ -164,7 +172,7 @@ func (q *stackQuery) selectGoroutines(shot *stacks.Snapshot) (programs []program
 }
 
 func (q *stackQuery) showSuspects() error {
-	suspects, err := stacks.FindSuspects(q.scenario, q.plan)
+	suspects, err := stacks.FindSuspects(q.Scenario, q.Plan)
 	if err != nil {
 		return err
 	}
@@ -176,7 +184,7 @@ func (q *stackQuery) showSuspects() error {
 
 func (q *stackQuery) showCalls() error {
 	calls, index := []callJSON{}, map[string]int{}
-	shot, err := stacks.TraceCalls(q.scenario, q.plan, q.limit, func(c stacks.Call) bool { return q.wantsNode(c.NodeName) }, func(c stacks.Call) {
+	shot, err := stacks.TraceCalls(q.Scenario, q.Plan, q.limit, func(c stacks.Call) bool { return q.wantsNode(c.NodeName) }, func(c stacks.Call) {
 		if q.pattern != nil && !c.Matches(q.pattern) {
 			return
 		}
@@ -199,7 +207,7 @@ func (q *stackQuery) showCalls() error {
 }
 
 func (q *stackQuery) showCallsOf(step uint64) error {
-	found, err := stacks.CallsOf(q.scenario, q.plan, step)
+	found, err := stacks.CallsOf(q.Scenario, q.Plan, step)
 	if err != nil {
 		return fmt.Errorf("--of: %w", err)
 	}
@@ -217,7 +225,7 @@ func (q *stackQuery) printCalls(until *stacks.Moment, calls []callJSON) error {
 }
 
 func (q *stackQuery) printStacks(j stacksJSON, texts []string) error {
-	if j.Scenario, j.Seed = q.scenario.Name, q.plan.Seed; q.asJSON {
+	if j.Scenario, j.Seed = q.Scenario.Name, q.Plan.Seed; q.asJSON {
 		return q.printJSON(j)
 	}
 	if fmt.Fprintf(q.stdout, "%s seed=%d", j.Scenario, j.Seed); j.Moment != nil {
@@ -230,26 +238,16 @@ func (q *stackQuery) printStacks(j stacksJSON, texts []string) error {
 	return err
 }
 
-// printWithStacks prints a run, and the goroutines at its last step.
-func (r *runner) printWithStacks(asJSON bool) error {
-	q := stackQuery{runner: r}
+// captureGoroutines returns the goroutines of all programs after a step, or at the end for 0, for JSON and as text.
+func captureGoroutines(in input, step uint64) (programs []programJSON, texts []string, err error) {
+	q := stackQuery{input: in}
 	if err := q.checkPrograms(); err != nil {
-		return fmt.Errorf("--stacks: %w", err)
+		return nil, nil, err
 	}
-	shot, err := stacks.Capture(r.scenario, r.plan, stacks.Limit{Step: r.until})
+	shot, err := stacks.Capture(in.Scenario, in.Plan, stacks.Limit{Step: step})
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	programs, texts := q.selectGoroutines(shot)
-	if asJSON {
-		return r.printJSON(struct {
-			runJSON
-			Programs []programJSON `json:"programs"`
-		}{r.json(), programs})
-	}
-	if err := r.print(); err != nil {
-		return err
-	}
-	_, err = fmt.Fprint(r.stdout, "\n", strings.Join(texts, "\n"))
-	return err
+	programs, texts = q.selectGoroutines(shot)
+	return programs, texts, nil
 }

@@ -2,10 +2,8 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -13,8 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
-	"github.com/seedbed-sim/seedbed/nemesis"
-	"github.com/seedbed-sim/seedbed/trace"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 )
 
 func (a *app) stateCommand() *cobra.Command {
@@ -25,7 +22,7 @@ func (a *app) stateCommand() *cobra.Command {
 		}
 	}
 	c := &cobra.Command{
-		Use:   "state FILE | SCENARIO --seed N [--view NAME] [--lsn N] [--json]",
+		Use:   "state RUN [--step K] [--view NAME] [--lsn N] [--out FILE] [--json]",
 		Short: "Show state derived from a log, as of any record.",
 		Long: `Show a materialized view, such as a balance, a table or an index, as of any record of the log that it is derived from,
 even a record at which no node was observed. Without --view, list the views and the lengths of their logs.
@@ -38,10 +35,9 @@ cannot reproduce step by step is rejected.`,
 			"state 7.trace --view NAME --lsn 57", "show a view as of record 57, with that record's changes",
 			"state 7.trace --view NAME", "as of the last record",
 			"state "+some+" --seed 7", "use a seed instead of a trace"),
-		ValidArgsFunction: a.completeScenarios,
 	}
-	seed := newOption(c, "seed", "N", "run the scenario with this seed (1 or more)", oneSeed)
-	sized := newNodes(c)
+	which := a.newChoice(c)
+	step := newOption(c, "step", "K", "use the logs as they are after this step (default: the end of the run)", ordinal("step"))
 	view := newOption(c, "view", "NAME", "show this view; the /partition suffix is optional if there is only one", viewName)
 	lsn := newOption(c, "lsn", "N", "show the view as of this record, counted from 1 (default: the last)", ordinal("record"))
 	asJSON := newSwitch(c, "print JSON: an object, or a list of the views")
@@ -49,21 +45,12 @@ cannot reproduce step by step is rejected.`,
 		if lsn.given && !view.given {
 			return errors.New("--lsn applies to one view; name it with --view")
 		}
-		var title string
-		var views []harness.View
-		var err error
-		switch {
-		case seed.given:
-			title, views, err = a.viewsOfSeed(sized(args), seed.value)
-		case c.Flags().Changed("nodes"):
-			err = errors.New("--nodes applies to a seed, not to a trace")
-		case c.Flags().Changed("against"):
-			err = errors.New("--against applies to a seed, not to a trace")
-		case len(args) != 1:
-			err = fmt.Errorf("state takes one trace, or a scenario and --seed N, not %d arguments", len(args))
-		default:
-			title, views, err = a.viewsOfFile(args[0])
+		in, err := which.open(args, preferTrace)
+		if err != nil {
+			return err
 		}
+		title := fmt.Sprintf("%s seed=%d", in.Plan.Scenario, in.Plan.Seed)
+		views, err := in.Views(replay.Limit{Step: step.value})
 		if err != nil {
 			return err
 		}
@@ -81,46 +68,7 @@ cannot reproduce step by step is rejected.`,
 		}
 		return a.showState(title, v, n, asJSON.value)
 	}
-	return c
-}
-
-// viewsOfSeed runs a plan of the scenario that the arguments name.
-func (a *app) viewsOfSeed(args []string, seed uint64) (title string, views []harness.View, err error) {
-	s, err := a.scenario(args)
-	if err != nil {
-		return "", nil, err
-	}
-	p := s.Plan(seed)
-	if err := s.Check(p); err != nil { // of a size that was asked for
-		return "", nil, fmt.Errorf("%s: %w", s.Name, err)
-	}
-	_, views, err = s.WithViews(p, harness.Options{Watchdog: harness.ExitWatchdog(a.stderr)})
-	return fmt.Sprintf("%s seed=%d", s.Name, seed), views, err
-}
-
-// viewsOfFile repeats a recorded run.
-func (a *app) viewsOfFile(path string) (title string, views []harness.View, err error) {
-	file, err := trace.OpenFile(path)
-	if err != nil {
-		if s, unknown := a.registry.Find(path); unknown == nil && errors.Is(err, os.ErrNotExist) {
-			return "", nil, fmt.Errorf("%s is a scenario: choose a run with --seed N", s.Name)
-		}
-		return "", nil, err
-	}
-	defer file.Close()
-	h := file.Header()
-	var p nemesis.Plan
-	if err := json.Unmarshal(h.Plan, &p); err != nil {
-		return "", nil, fmt.Errorf("%s: cannot read the plan in the trace: %w", path, err)
-	}
-	s, err := a.registry.Find(h.Scenario)
-	if err == nil {
-		views, err = s.ReplayViews(&h, p, harness.Options{Watchdog: harness.ExitWatchdog(a.stderr)})
-	}
-	if err != nil {
-		return "", nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return fmt.Sprintf("%s seed=%d", h.Scenario, h.Seed), views, nil
+	return a.withOut(c)
 }
 
 type viewJSON struct {

@@ -95,7 +95,7 @@ func (a *app) oneStudy(s *measure.Study) *cobra.Command {
 		}
 		return a.printStudy(r)
 	}
-	return c
+	return a.withOut(c, outRoute{".svg", plot}, outRoute{".png", plot})
 }
 
 // study runs a design with a bar, on a terminal.

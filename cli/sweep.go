@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/internal/inspect/story"
 	"github.com/seedbed-sim/seedbed/report"
 )
@@ -177,7 +178,7 @@ type part struct {
 // found is a finding whose smallest seed was run again.
 type found struct {
 	harness.Finding
-	file    *finding
+	file    *replay.Finding
 	failure *harness.Failure // nil for the anomaly of a demonstration, as are the paths
 	path    string           // of the file
 	trace   string           // of the trace
@@ -365,7 +366,6 @@ func (s *sweep) confirm(scenario *harness.Scenario, f harness.Finding) (*found, 
 	again.file = s.newFinding(kept.run, kept.base)
 	again.file.Note = again.failure.Note
 	again.file.Commands.Trace = fmt.Sprintf("%s trace %s", s.again, cmdline.Quote(again.trace))
-	again.file.Commands.view = fmt.Sprintf("%s view %s", s.again, cmdline.Quote(again.trace))
 	again.complete()
 	s.folder.write(again.path, again.file)
 	s.folder.writeFile(again.trace, again.failure.Trace)
@@ -374,7 +374,7 @@ func (s *sweep) confirm(scenario *harness.Scenario, f harness.Finding) (*found, 
 		return nil, err
 	}
 	beside, links := report.Linear(again.page, linear)
-	page, err := story.Page(again.failure.Trace, nil, report.About{Commands: again.file.list(s.again), Links: links})
+	page, err := story.Page(again.failure.Trace, nil, report.About{Commands: again.pageCommands(s.again), Links: links})
 	if err != nil {
 		return nil, err
 	}
@@ -396,7 +396,7 @@ func (f *found) complete() {
 		if f.file.Deterministic = &same; !same {
 			f.file.Divergence = f.failure.Divergence.String()
 		}
-		f.file.DeepHash = hashText(f.failure.Again.DeepHash)
+		f.file.DeepHash = replay.FormatHash(f.failure.Again.DeepHash)
 	}
 }
 
@@ -425,4 +425,12 @@ func (s *sweep) judge() {
 	if s.interrupted && s.code == exitExpected {
 		s.code = exitInterrupted
 	}
+}
+
+// pageCommands are the commands on the page of a finding; again calls the program.
+func (f *found) pageCommands(again string) []report.Command {
+	c := f.file.Commands
+	list := []report.Command{{For: "reproduce with this build", Line: c.Seed}, {For: "reproduce with any build", Line: c.Plan}}
+	list = append(list, explaining(again, "--plan "+cmdline.Quote(f.path), f.file.Plan)...)
+	return append(list, traceCommands(again, f.trace)...)
 }

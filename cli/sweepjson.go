@@ -6,6 +6,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 )
 
 // sweepJSON is a sweep as JSON.
@@ -78,7 +79,7 @@ type reachedJSON struct {
 
 // findingJSON is a finding without its plan, which is in the file.
 type findingJSON struct {
-	*finding
+	*replay.Finding
 	Expected bool   `json:"expected"`        // the anomaly of a demonstration; it is not kept in files
 	File     string `json:"file,omitempty"`  // to be read by run --plan
 	Trace    string `json:"trace,omitempty"` // to be read by trace

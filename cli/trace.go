@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"iter"
 	"math"
@@ -11,16 +11,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/export"
-	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
 func (a *app) traceCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "trace FILE [--from-step K] [--to-step K] [--node NODE] [--messages] [--json]",
-		Short: "Print the steps of a trace.",
-		Long: `Print a trace: a header, then one line per step with its number, time, node, kind, payload and the change in the node's
+		Use:   "trace RUN [--from-step K] [--step K] [--node NODE] [--messages] [--out FILE] [--json]",
+		Short: "Print the steps of a run.",
+		Long: `Print a run's trace: a header, then one line per step with its number, time, node, kind, payload and the change in the node's
 state. Printing a range of steps reads only that part of the file.
 
 For real programs, --messages prints requests, responses and connection events instead, one per line, in the order in
@@ -29,98 +29,87 @@ prints what that node sent or was sent, and with --json one object per message, 
 		Example: a.examples(
 			"run {scenario} --seed 7 --trace 7.trace", "record a trace",
 			"trace 7.trace", "print all steps",
-			"trace 7.trace --from-step 1800 --to-step 1893", "print a range",
+			"trace 7.trace --from-step 1800 --step 1893", "print a range",
 			"trace 7.trace --node n1", "print the steps of n1"),
 	}
-	window := newWindow(c, "print")
+	openWindow := a.newWindow(c, "print")
 	node := newOption(c, "node", "NODE", "print the steps of this node only: n1, c1, or - for the simulator", nodeName)
 	messages := newFlag(c, "messages", "print the messages of real programs, not the steps")
 	asJSON := newSwitch(c, "print JSON: one line for the header, then one per step")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		if len(args) != 1 {
-			return fmt.Errorf("trace takes one file, not %d", len(args))
-		}
-		file, err := trace.OpenFile(args[0])
+		w, err := openWindow(args)
 		if err != nil {
 			return err
 		}
-		defer file.Close()
-		header := file.Header()
-		first, last, err := window(args[0], &header)
-		if err != nil {
-			return err
-		}
-		steps := file.Window(first, last)
+		steps := w.trace.Window(w.first, w.last)
 		var only *sim.NodeID
 		if node.given {
-			id, err := findNode(&header, node.value)
+			id, err := findNode(w.Run, node.value)
 			if err != nil {
 				return err
 			}
 			steps, only = ofNode(steps, id), &id
 		}
-		if messages.value {
-			if err := a.listMessages(file.Reader, first, last, only, asJSON.value); err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
-			}
-			return nil
+		switch {
+		case messages.value:
+			err = a.listMessages(w.trace.Reader, w.first, w.last, only, asJSON.value)
+		case asJSON.value:
+			err = export.JSONLines(a.stdout, w.trace.Header(), steps)
+		default:
+			err = a.showTrace(w.trace.Header(), steps)
 		}
-		show := a.showTrace
-		if asJSON.value {
-			show = func(h trace.Header, steps iter.Seq2[trace.Step, error]) error {
-				return export.JSONLines(a.stdout, h, steps)
-			}
-		}
-		if err := show(header, steps); err != nil {
-			return fmt.Errorf("%s: %w", args[0], err)
+		if err != nil {
+			return fmt.Errorf("%s: %w", w.Run, err)
 		}
 		return nil
 	}
-	return c
+	return a.withOut(c)
 }
 
 func (a *app) showTrace(h trace.Header, steps iter.Seq2[trace.Step, error]) error {
 	fmt.Fprintf(a.stdout, "%s seed=%d  %s; %d steps, %s virtual, hash %016x, deep hash %016x\n",
 		h.Scenario, h.Seed, h.Verdict, h.Steps, h.Virtual, h.Hash, h.DeepHash)
-	fmt.Fprintf(a.stdout, "recorded by %s\n", buildText(h.Build))
+	fmt.Fprintf(a.stdout, "recorded by %s\n", replay.FormatBuild(h.Build))
 	return trace.Print(a.stdout, h, steps)
 }
 
-// stepWindow says which steps of a trace at a path are meant.
-type stepWindow func(path string, h *trace.Header) (first, last uint64, err error)
+// stepWindow is a range of steps in the trace of a run.
+type stepWindow struct {
+	input
+	trace       *replay.Trace
+	first, last uint64 // last may be beyond the end
+}
 
-// newWindow adds --from-step and --to-step to a command that does something with the steps of a trace.
-func newWindow(c *cobra.Command, do string) stepWindow {
+// newWindow adds the flags that choose a run and a range of its steps, and returns the function that opens them.
+func (a *app) newWindow(c *cobra.Command, do string) func(args []string) (stepWindow, error) {
+	which := a.newChoice(c)
 	from := newOption(c, "from-step", "K", "the first step to "+do, ordinal("step"))
-	to := newOption(c, "to-step", "K", "the last step to "+do, ordinal("step"))
-	return func(path string, h *trace.Header) (first, last uint64, err error) {
-		first, last = 1, math.MaxUint64
-		if from.given {
-			first = from.value
+	to := newOption(c, "step", "K", "the last step to "+do, ordinal("step")).alias(c, "to-step")
+	return func(args []string) (w stepWindow, err error) {
+		w = stepWindow{first: cmp.Or(from.value, 1), last: cmp.Or(to.value, math.MaxUint64)}
+		if w.first > w.last {
+			return w, fmt.Errorf("--from-step %d is after --%s %d; swap them", w.first, to.name, w.last)
 		}
-		if to.given {
-			last = to.value
+		if w.input, err = which.open(args, preferTrace); err != nil {
+			return w, err
 		}
-		switch {
-		case first > last:
-			err = fmt.Errorf("--from-step %d is after --to-step %d; swap them", first, last)
-		case from.given && first > h.Steps:
-			err = fmt.Errorf("--from-step %d is beyond the end: %s has %d steps", first, path, h.Steps)
+		if w.trace, err = w.Trace(); err != nil {
+			return w, err
 		}
-		return first, last, err
+		if steps := w.trace.Header().Steps; from.given && w.first > steps {
+			return w, fmt.Errorf("--from-step %d is beyond the end: %s has %d steps", w.first, w.Run, steps)
+		}
+		return w, nil
 	}
 }
 
 // findNode is the node of a name; the error lists the names there are.
-func findNode(h *trace.Header, name string) (sim.NodeID, error) {
-	var p nemesis.Plan
-	if err := json.Unmarshal(h.Plan, &p); err != nil {
-		return 0, fmt.Errorf("--node: cannot read the nodes from the plan in the trace: %w", err)
+func findNode(run *replay.Run, name string) (sim.NodeID, error) {
+	names, err := run.NodeNames()
+	if err != nil {
+		return 0, fmt.Errorf("--node: %w", err)
 	}
-	names := []string{h.Name(sim.Nobody)}
-	for i := 1; i <= p.Nodes+p.Clients; i++ {
-		names = append(names, h.Name(sim.NodeID(i)))
-	}
+	names = slices.Insert(names, 0, "-") // sim.Nobody
 	id := slices.Index(names, name)
 	if id < 0 {
 		return 0, fmt.Errorf("--node: the trace has no node %q; choose one of %s", name, listSome(names))
@@ -145,15 +134,4 @@ func ofNode(steps iter.Seq2[trace.Step, error], id sim.NodeID) iter.Seq2[trace.S
 			}
 		}
 	}
-}
-
-// buildText is a build in one line.
-func buildText(b trace.Build) string {
-	var parts []string
-	for _, p := range []string{b.Module, b.Revision, b.Go, b.Arch} {
-		if p != "" {
-			parts = append(parts, p)
-		}
-	}
-	return strings.Join(parts, " ")
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/internal/search/perturb"
 	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -26,9 +26,9 @@ import (
 
 func (a *app) verifyCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "verify FILE [--schedules N] [--record] [--save FILE] [--scenario NAME] [--json]",
+		Use:   "verify RUN [--schedules N] [--record] [--out FILE] [--scenario NAME] [--json]",
 		Short: "Check whether a saved failure is fixed, under many schedules.",
-		Long: `Run the faults and operations of a plan or finding under many schedules, and compare how often its failure (property
+		Long: `Run the faults and operations of a run under many schedules, and compare how often its failure (property
 and symptom) occurs now with how often it did. Any edit changes a real program's schedule, so one passing replay proves
 little. Each schedule has another root seed, and every second one also shifts the faults in time.
 
@@ -47,9 +47,9 @@ error; 3 the failure is not deterministic; 4 cannot tell: evidence is missing, o
 		Example: a.examples(
 			"verify findings/some-finding.json --record", "before the fix: measure the rate",
 			"verify findings/some-finding.json", "after the fix",
-			"verify small.json --save again.json", "keep a schedule that fails on this build"),
+			"verify small.json --out again.json", "keep a schedule that fails on this build"),
 	}
-	plan := newOption(c, "plan", "FILE", "the plan or finding; the same as the argument", path)
+	which := a.newChoice(c)
 	schedules := newOption(c, "schedules", "N", fmt.Sprintf("run this many other schedules (default: as the earlier rate requires, or else %d, and %d for a model)",
 		verify.ProgramSchedules, verify.ModelSchedules), number(1, 100_000))
 	jitter := newOption(c, "jitter", "D", fmt.Sprintf("change the time between faults by at most this much (default: as recorded, or else %v)",
@@ -58,30 +58,28 @@ error; 3 the failure is not deterministic; 4 cannot tell: evidence is missing, o
 	scenario := newOption(c, "scenario", "NAME", "run the plan on this scenario or cluster spec instead of its own", path)
 	regression := newFlag(c, "regression", "run the plan as go test does: under fewer schedules, and without other seeds")
 	record := newFlag(c, "record", "write this build's identity, failure and rate into the file")
-	save := newOption(c, "save", "FILE", "save a schedule that fails on this build, with its rate, as a plan", path)
+	save := newOption(c, "out", "FILE", "save a schedule that fails on this build, with its rate, as a plan", path).alias(c, "save")
 	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
 	asJSON := newSwitch(c, "print JSON: one object")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if plan.given {
-			args = append(args, plan.value)
-		}
-		if len(args) != 1 || isFolder(args[0]) || harness.IsFile(args[0]) {
-			return errors.New("verify takes one file, a plan or a finding, such as findings/some-finding.json")
-		}
-		if err := exclude(c, "record", "save", "--record updates the file itself, and --save writes another"); err != nil {
+		if err := exclude(c, "record", save.name, "--record updates the file itself, and --"+save.name+" writes another"); err != nil {
 			return err
 		}
-		v := verifier{runner: &runner{app: a, file: args[0]}, record: record.value, out: save.value}
-		if err := v.open(scenario.value); err != nil {
+		in, err := which.open(args, readOnly)
+		if err != nil {
 			return err
 		}
-		o := verify.Defaults(v.scenario, v.plan.Baseline)
+		v := verifier{runner: &runner{input: in}, record: record.value, out: save}
+		if err := v.prepare(scenario.value); err != nil {
+			return err
+		}
+		o := verify.Defaults(v.Scenario, v.Plan.Baseline)
 		if regression.value {
 			o.Regression = true
-			o.Schedules = verify.RegressionSchedules(v.scenario, v.plan.Baseline)
+			o.Schedules = verify.RegressionSchedules(v.Scenario, v.Plan.Baseline)
 		}
-		if record.value && v.plan.Baseline.Schedules > 0 {
-			o.Schedules = v.plan.Baseline.Schedules // or else it would grow with each recording
+		if record.value && v.Plan.Baseline.Schedules > 0 {
+			o.Schedules = v.Plan.Baseline.Schedules // or else it would grow with each recording
 		}
 		o.Schedules, o.Match, o.Workers = cmp.Or(schedules.value, o.Schedules), match.value, workers.value
 		o.Sweep = !o.Regression && (!schedules.given || schedules.value >= verify.ProgramSchedules)
@@ -112,32 +110,35 @@ func jitterSpan(text string) (time.Duration, error) {
 type verifier struct {
 	*runner // of the plan to verify
 	record  bool
-	out     string // --save
+	out     *option[string]
 
 	report      *verify.Report
 	saved       string // the file that was written, if any
 	interrupted bool
 }
 
-// open reads the plan. Unlike other commands, verify expects another build and does not warn of it.
-func (v *verifier) open(scenario string) (err error) {
-	if v.plan, v.finding, err = readPlan(v.file); err != nil {
+// prepare checks the flags and resolves the plan. Unlike other commands, verify expects another build and does not warn of it.
+func (v *verifier) prepare(scenario string) error {
+	if v.record && (v.File == "" || v.Recorded != nil) {
+		return errors.New("--record updates a plan or a finding; for a seed or a trace, use --out FILE")
+	}
+	if scenario != "" {
+		v.Plan.Scenario = scenario
+		v.Scenario = nil
+	}
+	if err := v.checkOutput(v.out.name, v.out.value); err != nil {
 		return err
 	}
-	v.plan.Scenario = cmp.Or(scenario, v.plan.Scenario)
-	if err := writable("save", v.out, "plan", v.file); err != nil {
+	if _, err := os.Stat(filepath.Dir(v.out.value)); err != nil {
+		return fmt.Errorf("--%s: %w; name a file in an existing directory", v.out.name, err)
+	}
+	if err := v.Resolve(); err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Dir(v.out)); err != nil {
-		return fmt.Errorf("--save: %w; name a file in an existing directory", err)
-	}
-	if err := v.findScenario(v.file); err != nil {
-		return err
-	}
-	bare := v.plan
+	bare := v.Plan
 	bare.Build, bare.Baseline = "", nemesis.Baseline{}
-	for _, text := range v.scenario.Warnings(bare) {
-		fmt.Fprintf(v.stderr, "%s: warning: %s: %s\n", v.name, v.file, text)
+	for _, text := range v.Scenario.Warnings(bare) {
+		v.warnf("%s: %s", v.Run, text)
 	}
 	return nil
 }
@@ -145,14 +146,14 @@ func (v *verifier) open(scenario string) (err error) {
 func (v *verifier) run(o verify.Options) (err error) {
 	ctx, stop := interruptContext()
 	defer stop()
-	o.Watchdog, o.Progress = harness.ExitWatchdog(v.stderr), v.countRuns("runs", 0)
-	if v.report, err = verify.Check(ctx, v.scenario, v.plan, o); err != nil {
+	o.Watchdog, o.Progress = v.Watchdog, v.countRuns("runs", 0)
+	if v.report, err = verify.Check(ctx, v.Scenario, v.Plan, o); err != nil {
 		return err
 	}
 	v.interrupted = ctx.Err() != nil
 	v.warnOfMissedEvents(v.report.Missed)
 	switch r := v.report; {
-	case r.Example != nil && (v.record || v.out != "") && !v.interrupted:
+	case r.Example != nil && (v.record || v.out.given) && !v.interrupted:
 		return v.save(ctx, o)
 	case r.Example != nil || slices.ContainsFunc(r.Others, v.concernsPlan):
 		v.escalate(exitViolated)
@@ -171,8 +172,8 @@ func (v *verifier) concernsPlan(o verify.Other) bool {
 
 // warnIfFragile follows the saving of a plan that may become a regression test.
 func (r *runner) warnIfFragile(file string, b nemesis.Baseline) {
-	if text := verify.DescribeFragility(b, verify.RegressionSchedules(r.scenario, b)); text != "" {
-		fmt.Fprintf(r.stderr, "%s: warning: %s: %s\n", r.name, file, text)
+	if text := verify.DescribeFragility(b, verify.RegressionSchedules(r.Scenario, b)); text != "" {
+		r.warnf("%s: %s", file, text)
 	}
 }
 
@@ -193,7 +194,7 @@ func (a *app) countRuns(noun string, total int) func(runs int) {
 
 // save writes a failing schedule with its baseline, once a replay has confirmed it.
 func (v *verifier) save(ctx context.Context, o verify.Options) error {
-	failure, err := v.scenario.Confirm(v.report.Example)
+	failure, err := v.Scenario.Confirm(v.report.Example)
 	if err != nil {
 		return err
 	}
@@ -202,15 +203,15 @@ func (v *verifier) save(ctx context.Context, o verify.Options) error {
 		v.escalate(exitNondeterministic)
 		return nil
 	}
-	plan, err := v.report.Plan(ctx, v.scenario, o)
+	plan, err := v.report.Plan(ctx, v.Scenario, o)
 	if err != nil {
 		return err
 	}
-	flag, file, encode := "save", v.out, plan.JSON
+	flag, file, encode := v.out.name, v.out.value, plan.JSON
 	if v.record {
-		flag, file = "record", v.file
-		if v.finding != nil {
-			encode = v.renewFinding(failure, plan.Baseline).encode
+		flag, file = "record", v.File
+		if v.Finding != nil {
+			encode = v.renewFinding(failure, plan.Baseline).Encode
 		}
 	}
 	data, err := encode()
@@ -219,20 +220,20 @@ func (v *verifier) save(ctx context.Context, o verify.Options) error {
 	}
 	v.saved = file
 	v.warnIfFragile(file, plan.Baseline)
-	return writeFile(flag, file, func(w io.Writer) error { _, err := w.Write(data); return err })
+	return writeBytes(flag, file, data)
 }
 
 // renewFinding returns the finding with this build's rate. If the run is no longer the same, the sweep's counts and trace do not
 // describe it, and are dropped.
-func (v *verifier) renewFinding(failure *harness.Failure, now nemesis.Baseline) *finding {
-	f := v.finding
-	if run := failure.Again; f.Hash != hashText(run.Hash) || f.Scenario != run.Scenario {
+func (v *verifier) renewFinding(failure *harness.Failure, now nemesis.Baseline) *replay.Finding {
+	f := v.Finding
+	if run := failure.Again; f.Hash != replay.FormatHash(run.Hash) || f.Scenario != run.Scenario {
 		run.Plan.Baseline = nemesis.Baseline{}
 		f = v.newFinding(&run, "")
-		line := fmt.Sprintf("%s run --plan %s", v.again, cmdline.Quote(v.file))
-		f.Commands = commands{Seed: line, Plan: line} // no seed draws this plan
+		line := fmt.Sprintf("%s run --plan %s", v.again, cmdline.Quote(v.File))
+		f.Commands = replay.Commands{Seed: line, Plan: line} // no seed draws this plan
 	}
-	f.Digest, f.Rate = now.Digest, newRateJSON(now)
+	f.Digest, f.Rate = now.Digest, replay.NewRate(now)
 	return f
 }
 
@@ -241,7 +242,7 @@ func (v *verifier) print() {
 	line := func(label, format string, args ...any) {
 		fmt.Fprintf(v.stdout, "  %-8s %s\n", label, harness.Printable(fmt.Sprintf(format, args...)))
 	}
-	fmt.Fprintf(v.stdout, "%s  %s\n", v.scenario.Name, planSize(&v.plan))
+	fmt.Fprintf(v.stdout, "%s  %s\n", v.Scenario.Name, planSize(&v.Plan))
 	if r.Now.Property != "" {
 		line("failure", "%s", nemesis.Baseline{Property: r.Now.Property, Symptom: r.Now.Symptom})
 	}
@@ -270,7 +271,7 @@ func (v *verifier) print() {
 	switch {
 	case v.saved != "":
 		line("saved", "%s", v.saved)
-	case v.record || v.out != "":
+	case v.record || v.out.given:
 		line("saved", "nothing")
 	case r.Example != nil && !r.OwnFails:
 		line("next", "add --save FILE to keep a schedule that fails on this build")
@@ -297,30 +298,13 @@ func rateText(b nemesis.Baseline) string {
 
 // suggestVerify follows the run of a real program's plan that was, or may have been, saved for another build.
 func (r *runner) suggestVerify() {
-	was, is := r.plan.Baseline.Digest, r.scenario.Digest
+	was, is := r.Plan.Baseline.Digest, r.Scenario.Digest
 	passed := r.result.Verdict == checkers.Valid && !r.result.Stopped
-	otherSeedbed := r.plan.Build != "" && r.plan.Build != harness.ThisBuild()
-	if r.file != "" && is != "" && (was != "" && was != is || passed && otherSeedbed) {
+	otherSeedbed := r.Plan.Build != "" && r.Plan.Build != harness.ThisBuild()
+	if r.File != "" && is != "" && (was != "" && was != is || passed && otherSeedbed) {
 		fmt.Fprintf(r.stderr, "%s: one run on another build does not show whether the bug is fixed; use: %s verify %s\n",
-			r.name, r.again, cmdline.Quote(r.file))
+			r.name, r.again, cmdline.Quote(r.File))
 	}
-}
-
-// rateJSON is how often a failure occurs under other schedules than its own.
-type rateJSON struct {
-	Failed       int           `json:"failed"`
-	Schedules    int           `json:"schedules"`
-	Jitter       time.Duration `json:"jitter_ns"`
-	SearchFailed int           `json:"search_failed,omitempty"`
-	SearchRuns   int           `json:"search_runs,omitempty"`
-}
-
-// newRateJSON is nil for a rate that was not measured.
-func newRateJSON(b nemesis.Baseline) *rateJSON {
-	if b.Schedules == 0 {
-		return nil
-	}
-	return &rateJSON{b.Failed, b.Schedules, b.Jitter, b.SearchFailed, b.SearchRuns}
 }
 
 type verifyJSON struct {
@@ -330,12 +314,12 @@ type verifyJSON struct {
 	Verdict      verify.Verdict     `json:"verdict"`
 	Reason       string             `json:"reason"`
 	Confidence   float64            `json:"confidence"` // that the rate has dropped
-	Before       *rateJSON          `json:"before"`     // null if unknown
-	Now          *rateJSON          `json:"now"`
+	Before       *replay.Rate       `json:"before"`     // null if unknown
+	Now          *replay.Rate       `json:"now"`
 	DigestBefore string             `json:"digest_before,omitempty"`
 	Digest       string             `json:"digest,omitempty"`
 	OwnFails     bool               `json:"own_schedule_fails"`
-	Example      *resultJSON        `json:"example,omitempty"`
+	Example      *replay.Result     `json:"example,omitempty"`
 	Others       []otherFailureJSON `json:"others"`
 	Searches     []verify.Search    `json:"searches,omitempty"`
 	Gaps         []string           `json:"gaps,omitempty"`
@@ -357,8 +341,8 @@ type otherFailureJSON struct {
 func (v *verifier) json() verifyJSON {
 	r := v.report
 	j := verifyJSON{
-		Scenario: v.scenario.Name, Property: r.Now.Property, Symptom: r.Now.Symptom, Verdict: r.Verdict(), Reason: r.Reason(),
-		Confidence: r.Confidence(), Before: newRateJSON(r.Before), Now: newRateJSON(r.Now), DigestBefore: r.Before.Digest,
+		Scenario: v.Scenario.Name, Property: r.Now.Property, Symptom: r.Now.Symptom, Verdict: r.Verdict(), Reason: r.Reason(),
+		Confidence: r.Confidence(), Before: replay.NewRate(r.Before), Now: replay.NewRate(r.Now), DigestBefore: r.Before.Digest,
 		Digest: r.Now.Digest, OwnFails: r.OwnFails, Others: []otherFailureJSON{}, Saved: v.saved, Interrupted: v.interrupted,
 		Searches: r.Searches, Gaps: r.Gaps, Clean: r.IsClean(), Weaknesses: r.ListWeaknesses(),
 	}
@@ -366,7 +350,7 @@ func (v *verifier) json() verifyJSON {
 		j.FailingPlan, _ = failed.Plan.JSON() // it has run, so it is valid
 	}
 	if r.Example != nil {
-		example := newResultJSON(r.Example)
+		example := replay.NewResult(r.Example)
 		j.Example = &example
 	}
 	for _, o := range r.Others {

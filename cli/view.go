@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,14 +14,13 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/story"
 	"github.com/seedbed-sim/seedbed/report"
-	"github.com/seedbed-sim/seedbed/trace"
 )
 
 func (a *app) viewCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "view FILE [--from-step K] [--to-step K]",
-		Short: "Browse a trace in a web browser.",
-		Long: `Serve an interactive view of a trace on a free local port until Ctrl-C. Other machines and other web pages cannot access
+		Use:   "view RUN [--from-step K] [--step K] [--out FILE]",
+		Short: "Browse a run in a web browser.",
+		Long: `Serve an interactive view of a run on a free local port until Ctrl-C. Other machines and other web pages cannot access
 it. The browser loads the trace in pieces, so long traces work too. Above 20 million steps it shows one range at a time,
 starting with the range that ends at the violation, or at the end of the run.`,
 		Example: a.examples(
@@ -30,64 +28,57 @@ starting with the range that ends at the violation, or at the end of the run.`,
 			"view 7.trace", "browse it",
 			"view 7.trace --from-step 1800", "start at step 1800"),
 	}
-	window := newWindow(c, "show")
-	c.RunE = func(_ *cobra.Command, args []string) error {
-		if len(args) != 1 {
-			return fmt.Errorf("view takes one file, not %d", len(args))
+	openWindow := a.newWindow(c, "show")
+	out := newOption(c, "out", "FILE", "write the whole run to this HTML file, and serve nothing", path)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		for _, flag := range []string{"from-step", "to-step", "step"} {
+			if err := exclude(c, out.name, flag, "the file holds the whole run"); err != nil {
+				return err
+			}
+		}
+		w, err := openWindow(args)
+		if err != nil {
+			return err
+		}
+		if out.given {
+			if err := w.checkOutput(out.name, out.value); err != nil {
+				return err
+			}
+			return writePage(out.name, out.value, w.trace, nil, report.About{Commands: w.commands()})
 		}
 		ctx, stop := interruptContext()
 		defer stop()
-		return a.view(ctx, args[0], window)
+		return w.serve(ctx)
 	}
 	return c
 }
 
-// commandsOf are what a page of a recording says to type. Only if the recording is of the plan that its seed draws now can it
-// be repeated from that.
-func (a *app) commandsOf(path string, h *trace.Header) []report.Command {
-	list := []report.Command{{For: "print the trace", Line: fmt.Sprintf("%s trace %s", a.again, cmdline.Quote(path))}}
-	s, err := a.registry.Find(h.Scenario)
-	if err != nil {
-		return list
+// commands are those on the page of a run. They name a trace by its seed if that still generates its plan, since a seed is
+// easier to share.
+func (w stepWindow) commands() []report.Command {
+	h := w.trace.Header()
+	source := w.arguments()
+	if w.Recorded != nil && w.Resolve() == nil {
+		if plan, err := json.Marshal(w.Scenario.Plan(h.Seed)); err == nil && bytes.Equal(plan, h.Plan) {
+			source = fmt.Sprintf("%s --seed %d", cmdline.Quote(h.Scenario), h.Seed)
+		}
 	}
-	p := s.Plan(h.Seed)
-	if plan, err := json.Marshal(p); err != nil || !bytes.Equal(plan, h.Plan) {
-		return list
-	}
-	source := fmt.Sprintf("%s --seed %d", cmdline.Quote(h.Scenario), h.Seed)
-	again := []report.Command{{For: "reproduce", Line: fmt.Sprintf("%s run %s", a.again, source)}}
+	list := []report.Command{{For: "reproduce", Line: fmt.Sprintf("%s run %s", w.again, source)}}
 	if h.Violated() {
-		again = append(again, explaining(a.again, source, p)...)
+		list = append(list, explaining(w.again, source, w.Plan)...)
 	}
-	return append(again, list...)
+	return append(list, report.Command{For: "print the trace", Line: fmt.Sprintf("%s trace %s", w.again, w.arguments())})
 }
 
-// view serves the page of a trace until ctx is done.
-func (a *app) view(ctx context.Context, path string, window stepWindow) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	t, err := trace.OpenFile(path)
-	if err != nil {
-		return err
-	}
-	defer t.Close()
-	info, err := file.Stat()
-	if err != nil {
-		return err
-	}
+// serve serves the page of a run until ctx is done.
+func (w stepWindow) serve(ctx context.Context) error {
+	t := w.trace
 	header := t.Header()
-	first, last, err := window(path, &header)
-	if err != nil {
-		return err
-	}
 	query := ""
-	if first > 1 || last < header.Steps {
-		query = fmt.Sprintf("?from=%d&to=%d", first, min(last, header.Steps))
+	if w.first > 1 || w.last < header.Steps {
+		query = fmt.Sprintf("?from=%d&to=%d", w.first, min(w.last, header.Steps))
 	}
-	about := report.About{Title: report.Title(t.Reader), Commands: a.commandsOf(path, &header)}
+	about := report.About{Title: report.Title(t.Reader), Commands: w.commands()}
 	if story.Applies(t.Reader) { // the handler would tell it as it does a model's
 		s, err := story.Tell(story.Input{Trace: t.Reader})
 		if err != nil {
@@ -100,14 +91,14 @@ func (a *app) view(ctx context.Context, path string, window stepWindow) error {
 		return err
 	}
 	host := listener.Addr().String()
-	handler, err := report.Handler(file, info.Size(), about, host)
+	handler, err := report.Handler(t.Encoded, t.Encoded.Size(), about, host)
 	if err != nil {
 		return err
 	}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	done := context.AfterFunc(ctx, func() { server.Close() })
 	defer done()
-	fmt.Fprintf(a.stdout, "http://%s/%s shows %s, until Ctrl-C\n", host, query, path)
+	fmt.Fprintf(w.stdout, "http://%s/%s shows %s, until Ctrl-C\n", host, query, w.Run)
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}

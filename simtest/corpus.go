@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
@@ -36,8 +37,8 @@ func (c choice) folder() bool {
 	return c.replay != "" && err == nil && info.IsDir()
 }
 
-// replay runs the plans of a folder. Those that do not end as expected become failing subtests.
-func replay(t *testing.T, s *harness.Scenario, dir string, what choice) {
+// replayPlans runs the plans of a folder. Those that do not end as expected become failing subtests.
+func replayPlans(t *testing.T, s *harness.Scenario, dir string, what choice) {
 	t.Helper()
 	plans(t, s, dir, func(file string, plan nemesis.Plan) {
 		what := what
@@ -82,29 +83,25 @@ func plans(t *testing.T, s *harness.Scenario, dir string, do func(file string, p
 	t.Logf("%s: %d plans in %s", s.Name, len(files), dir)
 }
 
-// readPlan reads a plan of a scenario.
+// readPlan reads the plan of a scenario from a plan, finding or trace file.
 func readPlan(file string, s *harness.Scenario) (nemesis.Plan, error) {
-	data, err := harness.ReadPlanFile(file)
+	run, err := replay.Open(nil, replay.Source{File: file})
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w; paths are relative to the test's directory", err)
 	}
 	if err != nil {
 		return nemesis.Plan{}, err
 	}
-	plan, err := nemesis.ReadPlan(file, data)
-	if err != nil {
-		return plan, err
-	}
+	defer run.Close()
+	plan := run.Plan
 	if harness.IsFile(s.Name) && filepath.Base(plan.Scenario) == filepath.Base(s.Name) {
 		plan.Scenario = s.Name // the command line names a spec from its own working directory
 	}
 	if plan.Scenario != s.Name {
 		return plan, fmt.Errorf("%s is a plan of %s, not of %s; use -run to select its test", file, plan.Scenario, s.Name)
 	}
-	if err := s.Check(plan); err != nil {
-		return plan, fmt.Errorf("%s: %w", file, err)
-	}
-	return plan, nil
+	run.Scenario = s
+	return plan, run.Resolve()
 }
 
 // shrink shrinks a failure, and shows what is left of it as a file for the corpus.

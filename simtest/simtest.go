@@ -94,7 +94,7 @@ func Run(t *testing.T, s *harness.Scenario) {
 		if what.step > 0 {
 			t.Fatalf("a step applies to a single run: give it with a seed or a plan, not with the directory %s", what.replay)
 		}
-		replay(t, s, what.replay, what)
+		replayPlans(t, s, what.replay, what)
 		return
 	}
 	if plan, ok := what.onePlan(t, s); ok {
@@ -110,7 +110,7 @@ func Run(t *testing.T, s *harness.Scenario) {
 		t.Fatalf("a step applies to a single run: give it with a seed or a plan, not with the seeds %s", what.seeds)
 	}
 	if _, err := os.Stat(corpus(t)); err == nil {
-		replay(t, s, corpus(t), what)
+		replayPlans(t, s, corpus(t), what)
 	}
 	t.Attr("seedbed.seeds", what.seeds.String())
 	next, stop := iter.Pull(what.seeds.All())

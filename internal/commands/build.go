@@ -41,10 +41,11 @@ func splitPackage(c *cobra.Command, args []string) (pkg string, rest []string, e
 func runBuild(args []string, stdout, stderr io.Writer) (code int, err error) {
 	o := build.Options{Stderr: stderr}
 	c := &cobra.Command{
-		Use: "build PACKAGE [--output FILE] [--tags TAGS] [--ldflags FLAGS]", Long: buildHelp,
-		Example: cmdline.Examples("build ./cmd/server", "into the cache", "build ./cmd/server --output s.wasm", "into a file"),
+		Use: "build PACKAGE [--out FILE] [--tags TAGS] [--ldflags FLAGS]", Long: buildHelp,
+		Example: cmdline.Examples("build ./cmd/server", "into the cache", "build ./cmd/server --out s.wasm", "into a file"),
 	}
-	c.Flags().StringVarP(&o.Output, "output", "o", "", "write the program to this `FILE`")
+	c.Flags().StringVar(&o.Output, "out", "", "write the program to this `FILE`")
+	c.Flags().StringVarP(&o.Output, "output", "o", "", "the same as --out `FILE`")
 	c.Flags().StringVar(&o.Tags, "tags", "", tagsUsage)
 	c.Flags().StringVar(&o.Ldflags, "ldflags", "", ldflagsUsage)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {

@@ -101,6 +101,7 @@ func (t *testCommand) defineFlags(f *pflag.FlagSet) {
 	f.BoolVar(&t.noShrink, "no-shrink", false, "do not rerun a failure to find the goroutine switches that it needs")
 	f.BoolVar(&t.asJSON, "json", false, "print the results as one JSON object, and the usual output on standard error")
 	f.StringVar(&t.junitFile, "junit", "", "also write the results to this `FILE` as JUnit XML")
+	f.StringVar(&t.junitFile, "out", "", "the same as --junit `FILE`")
 	f.DurationVar(&t.suite.Timeout, "timeout", 10*time.Minute, "panic with all stacks after this much virtual `TIME`; 0 means a year")
 	f.StringVar(&t.build.Tags, "tags", "", tagsUsage)
 	f.StringVar(&t.build.Ldflags, "ldflags", "", ldflagsUsage)

@@ -1,4 +1,4 @@
-package bucketimage
+package replay
 
 import (
 	"os"
@@ -19,13 +19,16 @@ func TestObjectsFollowTheirHistory(t *testing.T) {
 	for i := range plan.Ops { // enough for garbage collection
 		plan.Ops[i].Kind, plan.Ops[i].Value = "append", "v"
 	}
-	result, images := Replay(s, plan, harness.Options{})
-	require.Equal(t, s.Run(plan, harness.Options{}).Hash, result.Hash)
+	run := Run{Scenario: s, Plan: plan}
+	stores, last, err := run.Stores(Limit{})
+	require.NoError(t, err)
+	require.Equal(t, s.Run(plan, harness.Options{}).Steps, last.Step)
 	var seen []string
-	for _, request := range images[0].History(key) {
-		_, then := Replay(s, plan, harness.Options{UntilStep: request.Step})
+	for _, request := range stores[0].History(key) {
+		then, _, err := run.Stores(Limit{Step: request.Step})
+		require.NoError(t, err)
 		dir := t.TempDir()
-		_, err := then[0].Extract(dir)
+		_, err = then[0].Extract(dir)
 		require.NoError(t, err)
 		content, _ := os.ReadFile(filepath.Join(dir, key))
 		seen = append(seen, string(request.Op)+":"+string(content))
@@ -34,9 +37,9 @@ func TestObjectsFollowTheirHistory(t *testing.T) {
 }
 
 func TestKeysThatAreNoFilesAreSkipped(t *testing.T) {
-	image := Image{Objects: []Object{{Path: "b/../../x"}, {Path: "b//x"}, {Path: "b/a"}, {Path: "b/a/x"}, {Path: "b/dir/"}}}
+	store := Store{Objects: []Object{{Path: "b/../../x"}, {Path: "b//x"}, {Path: "b/a"}, {Path: "b/a/x"}, {Path: "b/dir/"}}}
 	dir := t.TempDir()
-	warnings, err := image.Extract(filepath.Join(dir, "out"))
+	warnings, err := store.Extract(filepath.Join(dir, "out"))
 	require.NoError(t, err)
 	require.Len(t, warnings, 3)
 	require.NoFileExists(t, filepath.Join(dir, "x"))

@@ -1,6 +1,4 @@
-// Package bucketimage reads the object stores of a run at any step, with the requests that they have served. It replays the run, so
-// traces need not hold any content.
-package bucketimage
+package replay
 
 import (
 	"errors"
@@ -14,12 +12,11 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
-	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// Image is one store.
-type Image struct {
+// Store is an object store, with the requests that it has served.
+type Store struct {
 	Node     string
 	Objects  []Object
 	Requests []Request
@@ -46,28 +43,23 @@ type Request struct {
 	paths  []string
 }
 
-// Replay runs a plan, and returns its stores as they are when it ends or stops.
-func Replay(s *harness.Scenario, p nemesis.Plan, o harness.Options) (result harness.Result, images []Image) {
+// Stores returns the object stores at a limit.
+func (r *Run) Stores(limit Limit) (stores []Store, last Moment, err error) {
 	requests := map[sim.NodeID][]Request{}
-	capturing := *s
-	capturing.Build = func(r *harness.Run) {
-		r.World.Watch(func(step *sim.Step) {
-			if served, ok := sim.Unscoped(step.Payload).(objectstore.Served); ok {
-				requests[step.Node] = append(requests[step.Node], newRequest(step, r.Name(served.Client), served))
-			}
-		})
-		s.Build(r)
+	recordRequest := func(step *sim.Step) {
+		if served, ok := sim.Unscoped(step.Payload).(objectstore.Served); ok {
+			requests[step.Node] = append(requests[step.Node], newRequest(step, r.Scenario.NodeName(r.Plan, served.Client), served))
+		}
 	}
-	capturing.Views = func(r *harness.Run) []harness.View { // the one hook that runs after a stopped run
-		for id := sim.NodeID(1); int(id) <= r.World.Nodes(); id++ {
-			if node, ok := r.World.Node(id).(interface{ Store() *objectstore.Store }); ok {
-				images = append(images, Image{r.Name(id), readObjects(node.Store()), requests[id]})
+	readStores := func(run *harness.Run) {
+		for id := sim.NodeID(1); int(id) <= run.World.Nodes(); id++ {
+			if node, ok := run.World.Node(id).(interface{ Store() *objectstore.Store }); ok {
+				stores = append(stores, Store{run.Name(id), readObjects(node.Store()), requests[id]})
 			}
 		}
-		return nil
 	}
-	result, _, _ = capturing.WithViews(p, o) // its only error is that there are no views
-	return result, images
+	last, err = r.replayTo(limit, harness.Options{Started: func(w *sim.World) { w.Watch(recordRequest) }, Finished: readStores})
+	return stores, last, err
 }
 
 func newRequest(step *sim.Step, client string, f objectstore.Served) Request {
@@ -103,13 +95,13 @@ func readObjects(store *objectstore.Store) []Object {
 }
 
 // History returns the requests for bucket/key, or for all keys below a name that ends in a slash.
-func (i *Image) History(name string) []Request {
+func (s *Store) History(name string) []Request {
 	matches := func(p string) bool { return p == name || strings.HasSuffix(name, "/") && strings.HasPrefix(p, name) }
-	return slices.DeleteFunc(slices.Clone(i.Requests), func(r Request) bool { return !slices.ContainsFunc(r.paths, matches) })
+	return slices.DeleteFunc(slices.Clone(s.Requests), func(r Request) bool { return !slices.ContainsFunc(r.paths, matches) })
 }
 
 // Extract copies the objects into dir. It skips, with a warning, each key that cannot be a file there: "../a", or "a/b" beside "a".
-func (i *Image) Extract(dir string) (warnings []string, err error) {
+func (s *Store) Extract(dir string) (warnings []string, err error) {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, err
 	}
@@ -118,12 +110,9 @@ func (i *Image) Extract(dir string) (warnings []string, err error) {
 		return nil, err
 	}
 	defer root.Close()
-	for _, o := range i.Objects {
+	for _, o := range s.Objects {
 		if err := o.writeFile(root); err != nil {
-			for errors.Unwrap(err) != nil { // the wrappers repeat the key, unquoted
-				err = errors.Unwrap(err)
-			}
-			warnings = append(warnings, fmt.Sprintf("%q: skipped: %v", o.Path, err))
+			warnings = append(warnings, fmt.Sprintf("%q: skipped: %v", o.Path, withoutPath(err)))
 		}
 	}
 	return warnings, nil

@@ -1,4 +1,4 @@
-package diskimage
+package replay
 
 import (
 	"os"
@@ -22,7 +22,7 @@ func listFiles(t *testing.T, names ...string) []File {
 	for _, name := range names {
 		require.NoError(t, view.Open(name).Append([]byte("data")))
 	}
-	return Read(d, false)
+	return readFiles(d, false)
 }
 
 func TestNamesCannotLeaveTheDirectory(t *testing.T) {
