@@ -7,11 +7,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
 	"github.com/seedbed-sim/seedbed/cli/internal/bugreport"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/inspect/story"
 )
 
-func (a *app) bugreportCommand() *cobra.Command {
+func bugreportCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "bugreport RUN [--branches N] [--out FILE] [--json]",
 		Short: "Write a failure as Markdown, for an issue tracker.",
@@ -22,35 +24,35 @@ commands that reproduce the failure and verify a fix. Shrink the plan first.
 Whatever programs have printed stays inside code blocks. Paths on this machine are made relative.
 
 Exit codes: 0 the report was written; 2 the run has no violation.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"shrink {scenario} --seed 76 --out bug.json", "",
 			"bugreport bug.json --out bug.md", "",
 			"bugreport bug.json --json", "the same content for scripts"),
 	}
-	which := a.newChoice(c)
+	which := a.NewChoice(c)
 	b := newBranching(c, "run this many branches, to find when the run became doomed (default 0)")
-	asJSON := newSwitch(c, "write JSON: one object")
+	asJSON := flags.NewJSON(c, "write JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		in, err := which.open(args, resolvePlan)
+		in, err := which.Open(args, app.ResolvePlan)
 		if err != nil {
 			return err
 		}
-		r := runner{input: in}
-		b.budget.given = true // none by default
+		r := runner{Input: in}
+		b.budget.Given = true // none by default
 		bug, err := r.makeBugReport(b)
 		if err != nil {
 			return err
 		}
-		if asJSON.value {
-			return a.printJSON(bug)
+		if asJSON.Value {
+			return a.PrintJSON(bug)
 		}
 		if !bug.HasPlan() {
-			a.warnf("the plan is too long for a tracker; attach its file as %s", bugreport.PlanFile)
+			a.Warnf("the plan is too long for a tracker; attach its file as %s", bugreport.PlanFile)
 		}
-		_, err = io.WriteString(a.stdout, bug.Markdown())
+		_, err = io.WriteString(a.Stdout, bug.Markdown())
 		return err
 	}
-	return a.withOut(c)
+	return a.WithOut(c)
 }
 
 func (r *runner) makeBugReport(b branching) (*bugreport.Report, error) {
@@ -63,10 +65,10 @@ func (r *runner) makeBugReport(b branching) (*bugreport.Report, error) {
 		return nil, fmt.Errorf("%s seed=%d has no violation to report (%s); name a failing seed or plan", r.Scenario.Name, r.Plan.Seed, r.result.Verdict)
 	}
 	if !story.IsShrunk(t.Reader) {
-		r.warnf("the plan has %s; for a shorter report, first run: %s shrink %s",
-			plural(len(r.Plan.Faults), "fault"), r.again, r.arguments())
+		r.Warnf("the plan has %s; for a shorter report, first run: %s shrink %s",
+			app.Plural(len(r.Plan.Faults), "fault"), r.Again, r.Arguments())
 	}
-	in := bugreport.Input{Scenario: r.Scenario, Result: r.result, Program: r.name}
+	in := bugreport.Input{Scenario: r.Scenario, Result: r.result, Program: r.Name}
 	if in.Chance, err = r.measureChance(t.Reader, b); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/search/chance"
 	"github.com/seedbed-sim/seedbed/internal/search/verify"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -14,32 +16,32 @@ import (
 
 // branching holds the flags with which explain branches a failure.
 type branching struct {
-	budget  *option[int]
-	workers *option[int]
+	budget  *flags.Option[int]
+	workers *flags.Option[int]
 }
 
 func newBranching(c *cobra.Command, usage string) branching {
-	return branching{newOption(c, "branches", "N", usage, number(0, 100_000)),
-		newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)}
+	return branching{flags.New(c, "branches", "N", usage, flags.Number(0, 100_000)),
+		flags.NewWorkers(c)}
 }
 
 // measureChance branches the run, of which t is the trace. It returns nil if there is no violation or no budget. Ctrl-C ends the
 // search, and keeps the branches so far.
 func (r *runner) measureChance(t *trace.Reader, b branching) (*chance.Curve, error) {
 	budget := verify.DefaultBranches(r.Scenario, r.result)
-	if b.budget.given {
-		budget = b.budget.value
+	if b.budget.Given {
+		budget = b.budget.Value
 	}
-	if r.Plan.Branch != nil && b.budget.value > 0 {
+	if r.Plan.Branch != nil && b.budget.Value > 0 {
 		return nil, errors.New("--branches: the plan has a branch already, and can have only one; omit the flag")
 	}
 	if budget == 0 || r.result.Verdict != checkers.Invalid || r.Plan.Branch != nil {
 		return nil, nil
 	}
-	ctx, stop := interruptContext()
+	ctx, stop := app.InterruptContext()
 	defer stop()
 	curve, err := verify.Chance(ctx, r.Scenario, r.result, t, budget, verify.Options{
-		Workers: b.workers.value, Watchdog: r.Watchdog, Progress: r.countRuns("branches", budget),
+		Workers: b.workers.Value, Watchdog: r.Watchdog, Progress: countRuns(r.App, "branches", budget),
 	})
 	if err != nil || curve.Runs == 0 {
 		return nil, err
@@ -50,6 +52,6 @@ func (r *runner) measureChance(t *trace.Reader, b branching) (*chance.Curve, err
 // printChance prints a curve, which may be nil, in the columns of a story.
 func (r *runner) printChance(c *chance.Curve) {
 	if c != nil {
-		fmt.Fprintf(r.stdout, "%-20s  %s, from %s\n%-20s  %s\n", "chance of failing", c.Plot(), plural(c.Runs, "run"), "", c.Summary())
+		fmt.Fprintf(r.Stdout, "%-20s  %s, from %s\n%-20s  %s\n", "chance of failing", c.Plot(), app.Plural(c.Runs, "run"), "", c.Summary())
 	}
 }

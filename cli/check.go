@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/histories"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
@@ -21,7 +23,7 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-func (a *app) checkCommand() *cobra.Command {
+func checkCommand(a *app.App) *cobra.Command {
 	var models cmdline.Table
 	for _, m := range histories.Models() {
 		models.Add("  "+m.Name, m.Doc+also(m))
@@ -56,34 +58,34 @@ entry may be up to 64 MiB long, and values may be nested 100 deep.
 The verdict is unknown if nothing was checked, as in a set without any add, or if a search gave up.
 
 Exit codes: 0 valid; 1 invalid or unknown; 2 the file cannot be read or is not a history of this model.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"check history.edn --model cas-register", "",
 			"check history.json --model list-append --level snapshot-isolation", "a weaker isolation level",
 			"check history.edn --model kv --level session", "a weaker consistency level",
 			"check history.edn --model queue --fifo --json", "output for scripts",
 			"check - --model bank --total 100 < history.edn", ""),
 	}
-	model := newOption(c, "model", "MODEL", "the model to check against, from the list above", histories.FindModel)
-	format := newOption(c, "format", "FORMAT", "edn, json, csv or register-log (default: detected from the content)", named("format", histories.Formats(), func(f histories.Format) string { return string(f) }))
-	level := newOption(c, "level", "LEVEL", "list-append, rw-register: the isolation level (default strict-serializable); log: likewise (default read-committed; stronger levels also isolate sends); registers, kv, set, counters: eventual, session, sequential or linearizable", func(text string) (string, error) { return text, nil })
-	initial := newOption(c, "initial", "VALUE", "registers, kv: the initial value (default: absent); bank: each account's initial balance", func(text string) (string, error) { return text, nil })
-	null := newOption(c, "nil", "MEANING", "registers, kv: whether a read of nil means absent (the default) or unknown, as in Knossos",
-		named("meaning of nil", []string{"absent", "unknown"}, func(text string) string { return text }))
-	linearizable := newFlag(c, "linearizable", "set: reads must not be stale")
-	fifo := newFlag(c, "fifo", "queue: elements must be dequeued in the order of their enqueues")
-	total := newOption(c, "total", "N", "bank: the sum of all balances (default: that of the first read)", wholeNumber)
-	negative := newFlag(c, "negative", "bank: accounts may be overdrawn")
-	readToEnd := newFlag(c, "read-to-end", "log: consumers read to the end, so a record that was never polled is lost")
-	atLeastOnce := newFlag(c, "at-least-once", "queue, log: allow duplicate delivery")
-	steps := newOption(c, "steps", "N", fmt.Sprintf("give up on a key after this many search steps (default %d)", histories.DefaultBudget),
-		number(1, math.MaxInt32))
-	page := newOption(c, "page", "FILE", "linearizability models: write Porcupine's HTML visualization to this file", path)
-	asJSON := newSwitch(c, "print JSON: one object")
+	model := flags.New(c, "model", "MODEL", "the model to check against, from the list above", histories.FindModel)
+	format := flags.New(c, "format", "FORMAT", "edn, json, csv or register-log (default: detected from the content)", flags.Named("format", histories.Formats(), func(f histories.Format) string { return string(f) }))
+	level := flags.New(c, "level", "LEVEL", "list-append, rw-register: the isolation level (default strict-serializable); log: likewise (default read-committed; stronger levels also isolate sends); registers, kv, set, counters: eventual, session, sequential or linearizable", func(text string) (string, error) { return text, nil })
+	initial := flags.New(c, "initial", "VALUE", "registers, kv: the initial value (default: absent); bank: each account's initial balance", func(text string) (string, error) { return text, nil })
+	null := flags.New(c, "nil", "MEANING", "registers, kv: whether a read of nil means absent (the default) or unknown, as in Knossos",
+		flags.Named("meaning of nil", []string{"absent", "unknown"}, func(text string) string { return text }))
+	linearizable := flags.NewBool(c, "linearizable", "set: reads must not be stale")
+	fifo := flags.NewBool(c, "fifo", "queue: elements must be dequeued in the order of their enqueues")
+	total := flags.New(c, "total", "N", "bank: the sum of all balances (default: that of the first read)", wholeNumber)
+	negative := flags.NewBool(c, "negative", "bank: accounts may be overdrawn")
+	readToEnd := flags.NewBool(c, "read-to-end", "log: consumers read to the end, so a record that was never polled is lost")
+	atLeastOnce := flags.NewBool(c, "at-least-once", "queue, log: allow duplicate delivery")
+	steps := flags.New(c, "steps", "N", fmt.Sprintf("give up on a key after this many search steps (default %d)", histories.DefaultBudget),
+		flags.Number(1, math.MaxInt32))
+	page := flags.New(c, "page", "FILE", "linearizability models: write Porcupine's HTML visualization to this file", flags.Path)
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		switch {
 		case len(args) != 1:
 			return fmt.Errorf("check takes one file, not %d", len(args))
-		case !model.given:
+		case !model.Given:
 			known := collect.Join(histories.Models(), ", ", func(m *histories.Model) string { return m.Name })
 			return fmt.Errorf("check needs --model MODEL; choose one of %s", known)
 		}
@@ -91,29 +93,29 @@ Exit codes: 0 valid; 1 invalid or unknown; 2 the file cannot be read or is not a
 			given bool
 			flag  string
 		}{
-			{level.given, "level"}, {initial.given, "initial"}, {null.given, "nil"}, {linearizable.given, "linearizable"}, {fifo.given, "fifo"},
-			{total.given, "total"}, {negative.given, "negative"}, {readToEnd.given, "read-to-end"}, {atLeastOnce.given, "at-least-once"},
+			{level.Given, "level"}, {initial.Given, "initial"}, {null.Given, "nil"}, {linearizable.Given, "linearizable"}, {fifo.Given, "fifo"},
+			{total.Given, "total"}, {negative.Given, "negative"}, {readToEnd.Given, "read-to-end"}, {atLeastOnce.Given, "at-least-once"},
 		} {
-			if f.given && !slices.Contains(model.value.Options, f.flag) {
-				return fmt.Errorf("--%s applies to --model %s, not to %s", f.flag, heeding(f.flag), model.value.Name)
+			if f.given && !slices.Contains(model.Value.Options, f.flag) {
+				return fmt.Errorf("--%s applies to --model %s, not to %s", f.flag, heeding(f.flag), model.Value.Name)
 			}
 		}
-		if _, err := wholeNumber(initial.value); initial.given && model.value.Name == "bank" && err != nil {
+		if _, err := wholeNumber(initial.Value); initial.Given && model.Value.Name == "bank" && err != nil {
 			return fmt.Errorf("--initial: %w", err)
 		}
 		o := histories.Options{
-			Format: format.value, Level: checkers.StrictSerializable, Linearizable: linearizable.value, FIFO: fifo.value,
-			Total: total.value, HasTotal: total.given, Negative: negative.value, Budget: steps.value,
-			ReadToEnd: readToEnd.value, AtLeastOnce: atLeastOnce.value, Initial: initial.value, NilUnknown: null.value == "unknown",
+			Format: format.Value, Level: checkers.StrictSerializable, Linearizable: linearizable.Value, FIFO: fifo.Value,
+			Total: total.Value, HasTotal: total.Given, Negative: negative.Value, Budget: steps.Value,
+			ReadToEnd: readToEnd.Value, AtLeastOnce: atLeastOnce.Value, Initial: initial.Value, NilUnknown: null.Value == "unknown",
 		}
-		if level.given {
-			if err := setLevel(&o, model.value, level.value); err != nil {
+		if level.Given {
+			if err := setLevel(&o, model.Value, level.Value); err != nil {
 				return fmt.Errorf("--level: %w", err)
 			}
 		}
-		return a.check(args[0], model.value, o, page.value, asJSON.value)
+		return check(a, args[0], model.Value, o, page.Value, asJSON.Value)
 	}
-	return a.withOut(c, outRoute{".html", page})
+	return a.WithOut(c, app.OutRoute{Extension: ".html", Flag: page})
 }
 
 // setLevel sets the level of consistency or of isolation, whichever the model has.
@@ -123,7 +125,7 @@ func setLevel(o *histories.Options, m *histories.Model, name string) error {
 		o.Level, o.Isolated = level, level > checkers.ReadCommitted
 		return err
 	}
-	level, err := named("consistency level", consistency.Levels(), consistency.Level.String)(name)
+	level, err := flags.Named("consistency level", consistency.Levels(), consistency.Level.String)(name)
 	if err == nil && o.Linearizable && level != consistency.Linearizable {
 		return fmt.Errorf("%s contradicts --linearizable; give only one of them", name)
 	}
@@ -149,8 +151,8 @@ func heeding(flag string) string {
 	return list
 }
 
-func (a *app) check(path string, m *histories.Model, o histories.Options, page string, asJSON bool) error {
-	if err := writable("page", page, "history", path); err != nil {
+func check(a *app.App, path string, m *histories.Model, o histories.Options, page string, asJSON bool) error {
+	if err := app.CheckWritable("page", page, "history", path); err != nil {
 		return err
 	}
 	file := os.Stdin
@@ -169,8 +171,8 @@ func (a *app) check(path string, m *histories.Model, o histories.Options, page s
 		return fmt.Errorf("%s is a directory; check takes a file", path)
 	}
 	done := func() {}
-	if isTerminal(a.stderr) {
-		o.Progress, done = readingBar(a.stderr, info.Size())
+	if app.IsTerminal(a.Stderr) {
+		o.Progress, done = readingBar(a.Stderr, info.Size())
 	}
 	h, r, err := histories.Check(file, m, o)
 	done()
@@ -183,12 +185,12 @@ func (a *app) check(path string, m *histories.Model, o histories.Options, page s
 		}
 	}
 	if r.Verdict != checkers.Valid {
-		a.escalate(exitViolated)
+		a.Escalate(app.ExitViolated)
 	}
 	if asJSON {
-		return a.printJSON(checkedJSON(path, m, h, r))
+		return a.PrintJSON(checkedJSON(path, m, h, r))
 	}
-	return a.printChecked(path, m, h, r)
+	return printChecked(a, path, m, h, r)
 }
 
 func writeCheckedPage(page, path string, m *histories.Model, h *histories.History, r checkers.Result) error {
@@ -196,7 +198,7 @@ func writeCheckedPage(page, path string, m *histories.Model, h *histories.Histor
 		return fmt.Errorf("--page needs a linearizability check, such as --model register; %s as %s is checked differently", path, m.Name)
 	}
 	p := checkers.Page{Title: fmt.Sprintf("%s as %s: %s", path, m.Name, r.Verdict)}
-	return writeFile("page", page, func(w io.Writer) error { return p.Write(w, *h.Linear, h.Ops) })
+	return app.WriteFile("page", page, func(w io.Writer) error { return p.Write(w, *h.Linear, h.Ops) })
 }
 
 // readingBar is a progress bar of a file that is read. It vanishes at the end.
@@ -205,30 +207,30 @@ func readingBar(w io.Writer, size int64) (tell func(int64), done func()) {
 		size = -1 // a pipe
 	}
 	bar := progressbar.NewOptions64(size, progressbar.OptionSetWriter(w), progressbar.OptionSetWidth(30), progressbar.OptionShowBytes(true),
-		progressbar.OptionClearOnFinish(), progressbar.OptionSetDescription("reading"), progressbar.OptionThrottle(barEvery))
+		progressbar.OptionClearOnFinish(), progressbar.OptionSetDescription("reading"), progressbar.OptionThrottle(app.BarEvery))
 	return func(n int64) { bar.Set64(n) }, func() { bar.Finish() }
 }
 
-func (a *app) printChecked(path string, m *histories.Model, h *histories.History, r checkers.Result) error {
+func printChecked(a *app.App, path string, m *histories.Model, h *histories.History, r checkers.Result) error {
 	verdict := r.Verdict.String()
 	if r.Anomaly != "" {
 		verdict += ": " + r.Anomaly
 	}
-	fmt.Fprintf(a.stdout, "%s as %s: %s\n", path, m.Name, verdict)
-	fmt.Fprintf(a.stdout, "%s in %s of %s: %d ok, %d failed, %d of unknown outcome, %d never completed\n",
-		plural(len(h.Ops), "operation"), entriesText(h.Entries), h.Format,
+	fmt.Fprintf(a.Stdout, "%s as %s: %s\n", path, m.Name, verdict)
+	fmt.Fprintf(a.Stdout, "%s in %s of %s: %d ok, %d failed, %d of unknown outcome, %d never completed\n",
+		app.Plural(len(h.Ops), "operation"), entriesText(h.Entries), h.Format,
 		h.Count(sim.OK), h.Count(sim.Fail), h.Count(sim.Info), h.Count(sim.Pending))
 	if r.Property != "" {
-		fmt.Fprintln(a.stdout, r.Property)
+		fmt.Fprintln(a.Stdout, r.Property)
 	}
 	if r.Detail != "" {
-		fmt.Fprintln(a.stdout, harness.Printable(r.Detail))
+		fmt.Fprintln(a.Stdout, harness.Printable(r.Detail))
 	}
 	for _, note := range h.Notes {
-		fmt.Fprintln(a.stdout, harness.Printable(note))
+		fmt.Fprintln(a.Stdout, harness.Printable(note))
 	}
 	if level := h.StrongestLevel(); level != "" {
-		fmt.Fprintln(a.stdout, "strongest consistency level that holds:", level)
+		fmt.Fprintln(a.Stdout, "strongest consistency level that holds:", level)
 	}
 	return nil // errors of writing are the sink's
 }
@@ -307,7 +309,7 @@ func levelOf(text string) (checkers.Level, error) {
 			text = name
 		}
 	}
-	return named("isolation level", levels(), levelName)(text)
+	return flags.Named("isolation level", levels(), levelName)(text)
 }
 
 func levelName(l checkers.Level) string { return strings.ReplaceAll(l.String(), " ", "-") }

@@ -24,34 +24,22 @@
 package cli
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/inspect"
+	"github.com/seedbed-sim/seedbed/cli/internal/sweep"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/measure"
-	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/trace"
-)
-
-// Exit codes.
-const (
-	exitExpected         = 0
-	exitViolated         = 1
-	exitMisused          = 2
-	exitNondeterministic = 3
-	exitInconclusive     = 4
-	exitInterrupted      = 130 // 128 + SIGINT, as shells have it
 )
 
 // Main is the whole of a command line over these scenarios. It does not return. It panics if two scenarios have one name.
@@ -89,56 +77,34 @@ func Run(args []string, stdout, stderr io.Writer, registry *harness.Registry, li
 
 func (p Program) run(args []string, stdout, stderr io.Writer, registry *harness.Registry) int {
 	out := &sink{w: stdout}
-	a := &app{name: cmdline.Program(), again: invocation(), registry: registry, studies: p.Studies, stdout: out, stderr: stderr}
+	a := &app.App{Name: cmdline.Program(), Again: invocation(), Registry: registry, Stdout: out, Stderr: stderr}
+	defer a.CloseRuns()
 	if p.Open != nil {
-		a.runsPrograms = true
+		a.RunsPrograms = true
 		registry.OpenFiles(func(file string) (*harness.Scenario, error) { return p.Open(file, stderr) })
 	}
-	err := cmdline.ExecuteRoot(a.root(p.Commands), args, out, stderr)
-	for _, run := range a.opened {
-		run.Close()
-	}
+	err := cmdline.ExecuteRoot(p.root(a), args, out, stderr)
 	if out.err != nil {
 		err = fmt.Errorf("cannot write the output: %w", out.err)
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "%s: %s\n", a.name, strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", " "))
-		return exitMisused
+		fmt.Fprintf(stderr, "%s: %s\n", a.Name, strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", " "))
+		return app.ExitMisused
 	}
-	return a.code
+	return a.Code
 }
 
-// app is one invocation.
-type app struct {
-	name           string // of the program, for texts
-	again          string // what to type to call it, for lines that repeat something
-	registry       *harness.Registry
-	studies        []*measure.Study
-	stdout, stderr io.Writer
-	opened         []*replay.Run // closed when the command ends
-	runsPrograms   bool          // it can open cluster specs
-	code           int           // what the command came to, unless it returned an error
-}
-
-// escalate keeps the worst of the exit codes that the parts of a command came to.
-func (a *app) escalate(code int) { a.code = max(a.code, code) }
-
-// warnf prints a warning on standard error.
-func (a *app) warnf(format string, args ...any) {
-	fmt.Fprintf(a.stderr, "%s: warning: %s\n", a.name, fmt.Sprintf(format, args...))
-}
-
-func (a *app) root(extra []Command) *cobra.Command {
+func (p Program) root(a *app.App) *cobra.Command {
 	c := &cobra.Command{
-		Use:   a.name + " COMMAND",
+		Use:   a.Name + " COMMAND",
 		Short: "Test distributed systems by deterministic simulation.",
-		Long: a.fill(`{me} tests distributed systems by deterministic simulation. One seed determines everything in a run: delays, packet
+		Long: a.Fill(`{me} tests distributed systems by deterministic simulation. One seed determines everything in a run: delays, packet
 loss, crashes, clock errors and the workload. Every failure can therefore be reproduced, shrunk and explained.{specs}
 
 Exit codes: 0 as expected; 1 a property was violated, a verdict is unknown, a sweep checked nothing, or a "sometimes"
 property never held in a sweep of at least 200 seeds; 2 a usage or I/O error; 3 a run was not deterministic; 4 verify,
 crashes or explore was inconclusive; 130 a sweep was interrupted before it found a failure.`),
-		Example: a.examples(
+		Example: a.Examples(
 			"sweep --for 45s", "run every scenario with many seeds",
 			"run {scenario} --seed 7", "run one seed",
 			"shrink {scenario} --seed 76", "minimize a failing seed",
@@ -146,34 +112,31 @@ crashes or explore was inconclusive; 130 a sweep was interrupted before it found
 			"check history.edn --model register", "check a history that another tool recorded",
 			"completion bash --help", "set up tab completion"),
 		Version: replay.FormatBuild(trace.ThisBuild()),
-		Args:    a.knownCommand,
+		Args:    knownCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
-			a.escalate(exitMisused)
-			c.SetOut(a.stderr)
+			a.Escalate(app.ExitMisused)
+			c.SetOut(a.Stderr)
 			return c.Help()
 		},
 	}
 	c.SetVersionTemplate("{{.Version}}\n")
-	c.SetHelpCommand(a.helpCommand())
-	c.AddCommand(a.listCommand(), a.planCommand(), a.runCommand(), a.sweepCommand(), a.mergeCommand(), a.shrinkCommand(), a.verifyCommand(), a.mutantsCommand(), a.traceCommand(), a.stateCommand(), a.checkCommand(), a.exportCommand(), a.explainCommand(), a.diffCommand(), a.viewCommand())
-	c.AddCommand(a.logsCommand(), a.filesCommand(), a.objectsCommand(), a.bugreportCommand())
-	c.AddCommand(a.crashesCommand(), a.exploreCommand())
-	if len(a.studies) > 0 {
-		c.AddCommand(a.studyCommand())
+	c.SetHelpCommand(helpCommand())
+	c.AddCommand(listCommand(a), runCommand(a), shrinkCommand(a), verifyCommand(a), explainCommand(a), diffCommand(a), bugreportCommand(a))
+	c.AddCommand(sweep.Command(a), sweep.MergeCommand(a), crashesCommand(a), exploreCommand(a), checkCommand(a), mutantsCommand(a))
+	c.AddCommand(inspect.Commands(a)...)
+	if len(p.Studies) > 0 {
+		c.AddCommand(studyCommand(a, p.Studies))
 	}
-	if a.runsPrograms {
-		c.AddCommand(a.stacksCommand())
+	for _, one := range p.Commands {
+		c.AddCommand(own(a, one))
 	}
-	for _, one := range extra {
-		c.AddCommand(a.own(one))
-	}
-	c.SetOut(a.stdout) // the completion command keeps the writer that it is created with
+	c.SetOut(a.Stdout) // the completion command keeps the writer that it is created with
 	c.InitDefaultCompletionCmd()
 	for _, sub := range c.Commands() {
 		if sub.Name() == "completion" && !sub.Runnable() { // cobra would answer an unknown shell with help and exit code 0
 			sub.Use, sub.Short = "completion SHELL", "Print a tab completion script for bash, zsh, fish or PowerShell."
 			sub.Long = sub.Short + "\nIt completes commands, flags and scenario names. Each shell's --help explains how to install the script."
-			sub.Args, sub.RunE = a.knownCommand, c.RunE
+			sub.Args, sub.RunE = knownCommand, c.RunE
 		}
 	}
 	groupCommands(c)
@@ -204,19 +167,19 @@ func groupCommands(root *cobra.Command) {
 }
 
 // own is a command of the program's own, which reads its flags itself.
-func (a *app) own(c Command) *cobra.Command {
+func own(a *app.App, c Command) *cobra.Command {
 	return &cobra.Command{
 		Use: c.Name, Short: c.Short, DisableFlagParsing: true,
 		RunE: func(_ *cobra.Command, args []string) error {
-			code, err := c.Run(args, a.stdout, a.stderr)
-			a.escalate(code)
+			code, err := c.Run(args, a.Stdout, a.Stderr)
+			a.Escalate(code)
 			return err
 		},
 	}
 }
 
 // helpCommand is cobra's but for its exit code when there is no such command.
-func (a *app) helpCommand() *cobra.Command {
+func helpCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "help [COMMAND]", Short: "Show the help of a command.", Hidden: true,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -225,7 +188,7 @@ func (a *app) helpCommand() *cobra.Command {
 			case err != nil:
 				return err
 			case len(rest) > 0:
-				return a.knownCommand(c.Root(), rest)
+				return knownCommand(c.Root(), rest)
 			}
 			of.InitDefaultHelpFlag()
 			return of.Help()
@@ -234,7 +197,7 @@ func (a *app) helpCommand() *cobra.Command {
 }
 
 // knownCommand refuses what is no command; no argument at all shows the help.
-func (a *app) knownCommand(c *cobra.Command, args []string) error {
+func knownCommand(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
@@ -245,60 +208,6 @@ func (a *app) knownCommand(c *cobra.Command, args []string) error {
 		}
 	}
 	return fmt.Errorf("unknown command %q; choose one of %s", args[0], strings.Join(names, ", "))
-}
-
-// examples are command lines, each with what it does, which may be empty.
-func (a *app) examples(pairs ...string) string {
-	for i := range pairs {
-		pairs[i] = a.fill(pairs[i])
-	}
-	return cmdline.Examples(pairs...)
-}
-
-// fill completes a help text with the program's name and that of a scenario there is.
-func (a *app) fill(text string) string {
-	scenario := "SCENARIO"
-	if all := a.registry.All(); len(all) > 0 {
-		scenario = all[len(all)-1].Name
-	}
-	specs := ""
-	if a.runsPrograms {
-		specs = "\n\nA SCENARIO is a name that \"list\" prints, or the path of a cluster spec (seedbed.yaml) for real programs." +
-			"\nSPEC@with=MODULE:VERSION builds them with another release of a dependency."
-	}
-	return strings.NewReplacer("{me}", a.name, "{scenario}", scenario, "{specs}", specs).Replace(text)
-}
-
-// scenario is the one that a command line names.
-func (a *app) scenario(args []string) (*harness.Scenario, error) {
-	switch {
-	case len(args) == 0:
-		return nil, fmt.Errorf("name a scenario; %s list shows them", a.name)
-	case len(args) > 1:
-		return nil, fmt.Errorf("expected one scenario, got %s; only sweep takes several", strings.Join(args, " "))
-	}
-	return a.registry.Find(args[0])
-}
-
-// completeScenarios offers names to a shell.
-func (a *app) completeScenarios(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-	names := collect.Map(a.registry.All(), func(s *harness.Scenario) string { return s.Name + "\t" + s.Doc })
-	return names, cobra.ShellCompDirectiveDefault // a cluster spec or a trace may stand in place of a name
-}
-
-// interruptContext returns a context that the first interrupt cancels. A second one ends the process.
-func interruptContext() (context.Context, context.CancelFunc) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
-	return ctx, stop
-}
-
-// printJSON prints a value in lines.
-func (a *app) printJSON(v any) error {
-	e := json.NewEncoder(a.stdout)
-	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
-	return e.Encode(v)
 }
 
 // sink is a writer that remembers its first error, so that an output cut short is never taken for a whole one.

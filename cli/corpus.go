@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 )
 
 // runCorpus runs all plans of a folder. All are read before the first is run, so that a file that is none stops it all.
-func (a *app) runCorpus(source replay.Source, asJSON bool) error {
+func runCorpus(a *app.App, source replay.Source, asJSON bool) error {
 	files, err := harness.PlanFiles(source.File)
 	if err != nil {
 		return err
@@ -22,12 +23,12 @@ func (a *app) runCorpus(source replay.Source, asJSON bool) error {
 	runners := make([]*runner, len(files))
 	for i, file := range files {
 		source.File = file
-		in, err := a.openSource(source, resolvePlan)
+		in, err := a.OpenSource(source, app.ResolvePlan)
 		if err != nil {
 			return err
 		}
 		in.Close() // only its plan is needed, and a corpus may have more files than a process can keep open
-		runners[i] = &runner{input: in}
+		runners[i] = &runner{Input: in}
 	}
 	onceFailed := 0
 	for _, r := range runners {
@@ -39,17 +40,17 @@ func (a *app) runCorpus(source replay.Source, asJSON bool) error {
 		}
 	}
 	if onceFailed > 0 {
-		a.warnf("%s that once failed passed under one schedule, which does not show a fix; use: %s verify FILE",
-			plural(onceFailed, "plan"), a.again)
+		a.Warnf("%s that once failed passed under one schedule, which does not show a fix; use: %s verify FILE",
+			app.Plural(onceFailed, "plan"), a.Again)
 	}
 	if asJSON {
-		j := corpusJSON{Expected: a.code == exitExpected, Plans: []corpusRunJSON{}}
+		j := corpusJSON{Expected: a.Code == app.ExitExpected, Plans: []corpusRunJSON{}}
 		for _, r := range runners {
 			j.Plans = append(j.Plans, corpusRunJSON{r.File, r.json()})
 		}
-		return a.printJSON(j)
+		return a.PrintJSON(j)
 	}
-	return a.printCorpus(runners)
+	return printCorpus(a, runners)
 }
 
 type corpusJSON struct {
@@ -63,20 +64,20 @@ type corpusRunJSON struct {
 }
 
 // printCorpus prints what failed, and then a line for each plan.
-func (a *app) printCorpus(runners []*runner) error {
+func printCorpus(a *app.App, runners []*runner) error {
 	failed := 0
 	for _, r := range runners {
 		if r.result.Expected && (r.failure == nil || r.failure.Divergence == nil) {
 			continue
 		}
 		failed++
-		if err := r.failure.Write(a.stdout, r.repeat()); err != nil {
+		if err := r.failure.Write(a.Stdout, r.repeat()); err != nil {
 			return err
 		}
 		if text := r.Finding.Compare(r.result); text != "" {
-			fmt.Fprintln(a.stdout, text)
+			fmt.Fprintln(a.Stdout, text)
 		}
-		fmt.Fprintln(a.stdout)
+		fmt.Fprintln(a.Stdout)
 	}
 	t := cmdline.Table{}
 	t.Add("plan", "scenario", "seed", "verdict", "steps", "virtual", "wall")
@@ -93,10 +94,10 @@ func (a *app) printCorpus(runners []*runner) error {
 		t.Add(filepath.Base(r.File), r.result.Scenario, strconv.FormatUint(r.Plan.Seed, 10), verdict,
 			strconv.FormatUint(r.result.Steps, 10), r.result.Virtual.String(), r.wall.Round(100*time.Microsecond).String())
 	}
-	if err := t.Write(a.stdout); err != nil {
+	if err := t.Write(a.Stdout); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(a.stdout, "%s, %d failed\n", plural(len(runners), "plan"), failed)
+	_, err := fmt.Fprintf(a.Stdout, "%s, %d failed\n", app.Plural(len(runners), "plan"), failed)
 	return err
 }
 

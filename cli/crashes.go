@@ -8,10 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/search/exhaust"
 )
 
-func (a *app) crashesCommand() *cobra.Command {
+func crashesCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "crashes SCENARIO|RUN [--ops N] [--crashes N] [--parts N] [--first] [--json]",
 		Short: "Boot a storage program or model on every crash state of one run.",
@@ -25,34 +27,34 @@ lost. With more, a crash keeps each prefix, all parts but one, or only one. With
 Each distinct failure is saved as a plan, for run, explain and files.
 
 ` + exhaustiveExitCodes,
-		Example: a.examples(
+		Example: a.Examples(
 			"crashes seedbed.yaml", "20 operations, and up to two crashes",
 			"crashes seedbed.yaml --crashes 1 --first", "a quick check",
 			"crashes seedbed.yaml --start 1s", "skip the first boot",
 			"crashes {scenario} --ops 5 --parts 12 --recovery-parts 12", "fewer operations, more disk states"),
 	}
-	e := a.newExhaustive(c, "state", 20, "begin the workload and the crashes at this virtual time (default: when faults may begin)")
+	e := newExhaustive(a, c, "state", 20, "begin the workload and the crashes at this virtual time (default: when faults may begin)")
 	crashes := newCount(c, "crashes", "crash up to N times, each during the recovery from the last", 2, 1, 5)
 	parts := newCount(c, "parts", "lose every subset of up to N unsynced parts", 8, 0, exhaust.MaxParts)
 	recoveryParts := newCount(c, "recovery-parts", "as --parts, for crashes during recovery", 0, 0, exhaust.MaxParts)
 	recovery := newTimeSpan(c, "recovery", "count this much virtual time after a reboot as recovery", time.Second)
-	first := newFlag(c, "first", "stop at the first failure")
+	first := flags.NewBool(c, "first", "stop at the first failure")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if err := e.choosePlan(args); err != nil {
 			return err
 		}
 		b := exhaust.CrashBounds{
-			Start: e.Scenario.Space.Calm, Crashes: crashes.value, Recovery: recovery.value,
-			Parts: parts.value, RecoveryParts: recoveryParts.value,
+			Start: e.Scenario.Space.Calm, Crashes: crashes.Value, Recovery: recovery.Value,
+			Parts: parts.Value, RecoveryParts: recoveryParts.Value,
 		}
-		if e.start.given {
-			b.Start = e.start.value
+		if e.start.Given {
+			b.Start = e.start.Value
 		}
 		if e.File == "" {
-			e.Plan = exhaust.CrashPlan(e.Scenario, e.Plan, e.ops.value, b.Start)
+			e.Plan = exhaust.CrashPlan(e.Scenario, e.Plan, e.ops.Value, b.Start)
 		}
 		e.warnUnlessTolerated(exhaust.ToleranceOf(&e.Scenario.Space).Crashes, "crashes")
-		return e.runSearch(first.value, func(ctx context.Context, o exhaust.Options) (searchResult, error) {
+		return e.runSearch(first.Value, func(ctx context.Context, o exhaust.Options) (searchResult, error) {
 			r, err := exhaust.Crashes(ctx, e.Scenario, e.Plan, b, o)
 			if err != nil {
 				return searchResult{}, err
@@ -69,16 +71,16 @@ func printCrashLevels(w io.Writer, r *exhaust.CrashReport, b exhaust.CrashBounds
 	}
 	when, parts := fmt.Sprintf("from %v to %v", b.Start, end), b.Parts
 	for i, l := range r.Levels {
-		fmt.Fprintf(w, "  crash %d, %s: %s, %s, %d tried\n", i+1, when, plural(l.Points, "point"), plural(l.States, "distinct state"), l.Tried)
+		fmt.Fprintf(w, "  crash %d, %s: %s, %s, %d tried\n", i+1, when, app.Plural(l.Points, "point"), app.Plural(l.States, "distinct state"), l.Tried)
 		switch {
 		case l.Points == 0:
 		case l.Bounded == 0:
 			fmt.Fprintln(w, "    every subset of the unsynced parts, at every point")
 		case parts == 0:
-			fmt.Fprintf(w, "    bounded at %s: all unsynced parts are kept, or none\n", plural(l.Bounded, "point"))
+			fmt.Fprintf(w, "    bounded at %s: all unsynced parts are kept, or none\n", app.Plural(l.Bounded, "point"))
 		default:
 			fmt.Fprintf(w, "    bounded at %s with more than %s: a prefix is kept, all but one, or only one\n",
-				plural(l.Bounded, "point"), plural(parts, "unsynced part"))
+				app.Plural(l.Bounded, "point"), app.Plural(parts, "unsynced part"))
 		}
 		when, parts = fmt.Sprintf("within %v of the reboot", b.Recovery), b.RecoveryParts
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
@@ -20,7 +22,7 @@ import (
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
-func (a *app) diffCommand() *cobra.Command {
+func diffCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "diff RUN [--without K] | FILE FILE [--report FILE] [--out FILE] [--json]",
 		Short: "Compare a run with and without a fault, and show where they diverge.",
@@ -35,46 +37,46 @@ often the violation occurred: a fault is necessary if the violation never occurs
 Given two files, of any scenarios, diff compares their runs instead.
 
 Exit codes: 0 the runs were compared, whatever their verdicts.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"diff {scenario} --seed 7", "remove each fault in turn",
 			"diff {scenario} --seed 7 --without 3", "remove the third fault, or several: 3,5-8",
 			"diff {scenario} --seed 7 --without 3 --report 7.html", "show both runs in one HTML report",
 			"diff one.trace other.trace", "compare two traces"),
 	}
-	which := a.newChoice(c)
-	without := newOption(c, "without", "K", "remove these faults, such as 3 or 3,5-8", faultSet)
-	page := newOption(c, "report", "FILE", "write an HTML report of both runs to this file", path)
-	asJSON := newSwitch(c, "print JSON: one object")
+	which := a.NewChoice(c)
+	without := flags.New(c, "without", "K", "remove these faults, such as 3 or 3,5-8", faultSet)
+	page := flags.New(c, "report", "FILE", "write an HTML report of both runs to this file", flags.Path)
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		d := differ{page: page.value}
-		twoFiles := len(args) == 2 && !which.seed.given && !which.plan.given && which.namesFile(args[0])
+		d := differ{page: page.Value}
+		twoFiles := len(args) == 2 && !which.Seed.Given && !which.Plan.Given && which.NamesFile(args[0])
 		var err error
 		switch {
-		case twoFiles && without.given:
+		case twoFiles && without.Given:
 			err = errors.New("--without applies to one run, not to two files")
 		case twoFiles:
 			err = d.compareFiles(a, args)
 		default:
-			d.input, err = which.open(args, resolvePlan)
+			d.Input, err = which.Open(args, app.ResolvePlan)
 		}
 		switch {
 		case err != nil || twoFiles:
-		case without.given:
+		case without.Given:
 			err = d.leaveOut(without)
-		case page.given:
+		case page.Given:
 			err = errors.New("--report needs --without: the report compares two runs")
 		default:
-			return d.each(asJSON.value)
+			return d.each(asJSON.Value)
 		}
 		switch {
 		case err != nil:
 			return err
-		case asJSON.value:
-			return a.printJSON(d.json())
+		case asJSON.Value:
+			return a.PrintJSON(d.json())
 		}
 		return d.print()
 	}
-	return a.withOut(c, outRoute{".html", page})
+	return a.WithOut(c, app.OutRoute{Extension: ".html", Flag: page})
 }
 
 // faultSet reads the numbers of faults.
@@ -88,59 +90,59 @@ func faultSet(text string) (seeds.Ranges, error) {
 
 // differ is one run of the diff command.
 type differ struct {
-	input                  // the run with all its faults, or the second of two files
-	page    string         // where to; empty for nowhere
-	missing []report.Fault // that are left out
-	again   string         // the line that compares the runs again
-	sides   [2]report.Side
-	traces  [2]*trace.Reader
-	apart   []trace.Apart
-	chances *chancesJSON // nil: they were not tried
+	app.Input                // the run with all its faults, or the second of two files
+	page      string         // where to; empty for nowhere
+	missing   []report.Fault // that are left out
+	again     string         // the line that compares the runs again
+	sides     [2]report.Side
+	traces    [2]*trace.Reader
+	apart     []trace.Apart
+	chances   *chancesJSON // nil: they were not tried
 }
 
 // compareFiles compares the runs in two files.
-func (d *differ) compareFiles(a *app, paths []string) (err error) {
+func (d *differ) compareFiles(a *app.App, paths []string) (err error) {
 	for i, path := range paths {
 		if path == "" {
 			return errors.New("the path is empty")
 		}
-		if d.input, err = a.openSource(replay.Source{File: path}, preferTrace); err != nil {
+		if d.Input, err = a.OpenSource(replay.Source{File: path}, app.PreferTrace); err != nil {
 			return err
 		}
-		if err := d.checkOutput("report", d.page); err != nil {
+		if err := d.CheckOutput("report", d.page); err != nil {
 			return err
 		}
 		if err := d.take(i, path, d.Run); err != nil {
 			return err
 		}
 	}
-	d.again = fmt.Sprintf("%s diff %s %s", d.app.again, cmdline.Quote(paths[0]), cmdline.Quote(paths[1]))
+	d.again = fmt.Sprintf("%s diff %s %s", d.App.Again, cmdline.Quote(paths[0]), cmdline.Quote(paths[1]))
 	return d.compare()
 }
 
 // leaveOut runs the plan, and runs it without some of its faults.
-func (d *differ) leaveOut(numbers *option[seeds.Ranges]) error {
+func (d *differ) leaveOut(numbers *flags.Option[seeds.Ranges]) error {
 	p := d.Plan
 	p.Faults = nil
 	last := 0 // of the numbers that there are
 	for i, e := range d.Plan.Faults {
-		if n := uint64(i + 1); !slices.ContainsFunc(numbers.value, func(r seeds.Range) bool { return r.First <= n && n <= r.Last }) {
+		if n := uint64(i + 1); !slices.ContainsFunc(numbers.Value, func(r seeds.Range) bool { return r.First <= n && n <= r.Last }) {
 			p.Faults = append(p.Faults, e)
 			continue
 		}
 		d.missing = append(d.missing, d.newFault(i, e))
 		last++
 	}
-	if uint64(last) != numbers.value.Len() {
-		return fmt.Errorf("--without %s: the plan has only %s", numbers.text, plural(len(d.Plan.Faults), "fault"))
+	if uint64(last) != numbers.Value.Len() {
+		return fmt.Errorf("--without %s: the plan has only %s", numbers.Text, app.Plural(len(d.Plan.Faults), "fault"))
 	}
 	if err := d.Scenario.Check(p); err != nil {
-		return fmt.Errorf("--without %s leaves a plan that cannot be run: %w", numbers.text, err)
+		return fmt.Errorf("--without %s leaves a plan that cannot be run: %w", numbers.Text, err)
 	}
-	if err := d.checkOutput("report", d.page); err != nil {
+	if err := d.CheckOutput("report", d.page); err != nil {
 		return err
 	}
-	d.again = fmt.Sprintf("%s diff %s --without %s", d.app.again, d.arguments(), numbers.text)
+	d.again = fmt.Sprintf("%s diff %s --without %s", d.App.Again, d.Arguments(), numbers.Text)
 	if err := d.record(0, "with", d.Plan); err != nil {
 		return err
 	}
@@ -176,7 +178,7 @@ func (d *differ) compare() (err error) {
 	if d.apart, err = trace.Diff(d.traces[0], d.traces[1]); err != nil || d.page == "" {
 		return err
 	}
-	return writeFile("report", d.page, func(w io.Writer) error {
+	return app.WriteFile("report", d.page, func(w io.Writer) error {
 		for i := range d.sides {
 			d.sides[i].Commands = []report.Command{{For: "compare again", Line: d.again}}
 		}
@@ -192,36 +194,36 @@ func (d *differ) print() error {
 		subject += ", and " + second
 	}
 	width := max(len(d.sides[0].Label), len(d.sides[1].Label))
-	fmt.Fprintln(d.stdout, subject)
+	fmt.Fprintln(d.Stdout, subject)
 	for i, t := range d.traces {
 		h := t.Header()
-		fmt.Fprintf(d.stdout, "  %-*s  %s\n", width, d.sides[i].Label, runLine(&h))
+		fmt.Fprintf(d.Stdout, "  %-*s  %s\n", width, d.sides[i].Label, runLine(&h))
 	}
 	for _, fault := range d.missing {
-		fmt.Fprintf(d.stdout, "  left out: %s\n", faultText(fault))
+		fmt.Fprintf(d.Stdout, "  left out: %s\n", faultText(fault))
 	}
 	if c := d.chances; c != nil {
-		fmt.Fprintf(d.stdout, "  with other seeds the violation occurred in %d of %d runs with %s, and in %d without\n", c.With, c.Chances, pronounFor(len(d.missing)), c.Without)
+		fmt.Fprintf(d.Stdout, "  with other seeds the violation occurred in %d of %d runs with %s, and in %d without\n", c.With, c.Chances, pronounFor(len(d.missing)), c.Without)
 	}
 	if len(d.apart) == 0 {
-		_, err := fmt.Fprintln(d.stdout, "no step differs up to the end of the shorter run")
+		_, err := fmt.Fprintln(d.Stdout, "no step differs up to the end of the shorter run")
 		return err
 	}
 	first := &d.apart[0]
-	fmt.Fprintf(d.stdout, "first difference, at %s on %s:\n", first.At(), h.Name(first.Node))
+	fmt.Fprintf(d.Stdout, "first difference, at %s on %s:\n", first.At(), h.Name(first.Node))
 	for i, s := range []*trace.Step{first.A, first.B} {
 		text, err := stepLine(d.traces[i], s)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(d.stdout, "  %-*s  %s\n", width, d.sides[i].Label, text)
+		fmt.Fprintf(d.Stdout, "  %-*s  %s\n", width, d.sides[i].Label, text)
 	}
 	var spread []string
 	for _, x := range d.apart[1:] {
 		spread = append(spread, fmt.Sprintf("%s at %s", h.Name(x.Node), x.At()))
 	}
 	if len(spread) > 0 {
-		fmt.Fprintf(d.stdout, "it spreads to %s\n", listSome(spread))
+		fmt.Fprintf(d.Stdout, "it spreads to %s\n", app.ListSome(spread))
 	}
 	return nil
 }
@@ -240,7 +242,7 @@ func stepLine(t *trace.Reader, s *trace.Step) (string, error) {
 func (d *differ) each(asJSON bool) error {
 	plan := d.Plan
 	if len(plan.Faults) == 0 {
-		return fmt.Errorf("%s has no faults to leave out", d.arguments())
+		return fmt.Errorf("%s has no faults to leave out", d.Arguments())
 	}
 	if err := d.record(0, "with", plan); err != nil {
 		return err
@@ -287,20 +289,20 @@ func (d *differ) each(asJSON bool) error {
 		d.tryOtherSeeds(&all, &t)
 	}
 	if asJSON {
-		return d.printJSON(all)
+		return d.PrintJSON(all)
 	}
-	fmt.Fprintf(d.stdout, "%s seed=%d  %s\n", h.Scenario, h.Seed, runLine(&h))
+	fmt.Fprintf(d.Stdout, "%s seed=%d  %s\n", h.Scenario, h.Seed, runLine(&h))
 	t.Rows = slices.Insert(t.Rows, 0, all.tableHeader())
-	if err := t.Write(d.stdout); err != nil {
+	if err := t.Write(d.Stdout); err != nil {
 		return err
 	}
 	if all.Later > 0 {
-		fmt.Fprintf(d.stdout, "%s would be injected after the end of the run\n", plural(all.Later, "more fault"))
+		fmt.Fprintf(d.Stdout, "%s would be injected after the end of the run\n", app.Plural(all.Later, "more fault"))
 	}
 	if !h.Violated() {
 		return nil
 	}
-	_, err := fmt.Fprintln(d.stdout, all.describeNecessity(len(plan.Faults)))
+	_, err := fmt.Fprintln(d.Stdout, all.describeNecessity(len(plan.Faults)))
 	return err
 }
 

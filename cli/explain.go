@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
@@ -18,7 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
-func (a *app) explainCommand() *cobra.Command {
+func explainCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain RUN [--value V] [--branches N] [--report FILE] [--out FILE] [--json]",
 		Short: "Explain the causes of a violation, or the origin of a value.",
@@ -39,36 +41,36 @@ same way, over time. The result depends on --branches, but not on --workers.
 --value follows a value instead, in valid runs too: the client that submitted it, the messages that carried or lost it,
 the facts that nodes emitted about it, and any duplicates. Give it as the trace prints it: a written value, a key, an ID,
 or an operation such as #12.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"explain {scenario} --seed 7", "",
 			"explain findings/some-finding.json", "explain a sweep's finding",
 			"explain {scenario} --seed 7 --value '#12'", "follow operation 12",
 			"explain 7.trace --value 4711", "follow the value 4711 through a trace"),
 	}
-	which := a.newChoice(c)
-	value := newOption(c, "value", "V", "follow this value through the run", oneWord)
+	which := a.NewChoice(c)
+	value := flags.New(c, "value", "V", "follow this value through the run", oneWord)
 	b := newBranching(c, fmt.Sprintf("run this many branches; 0 for none (default %d for a real program, and up to %d for a model)",
 		verify.ProgramBranches, verify.ModelBranches))
-	page := newOption(c, "report", "FILE", "write an HTML report with the plot to this file", path)
-	asJSON := newSwitch(c, "print JSON: one object")
+	page := flags.New(c, "report", "FILE", "write an HTML report with the plot to this file", flags.Path)
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		in, err := which.open(args, preferTrace)
+		in, err := which.Open(args, app.PreferTrace)
 		if err != nil {
 			return err
 		}
-		if in.Recorded != nil && b.budget.value == 0 && !page.given {
-			return a.explainTrace(in.Recorded.Reader, in.File, value.value, asJSON.value)
+		if in.Recorded != nil && b.budget.Value == 0 && !page.Given {
+			return explainTrace(a, in.Recorded.Reader, in.File, value.Value, asJSON.Value)
 		}
-		if err := exclude(c, "value", "branches", "branches explain a violation, not a value"); err != nil {
+		if err := flags.Exclude(c, "value", "branches", "branches explain a violation, not a value"); err != nil {
 			return err
 		}
 		if _, err := in.Reproduce(); err != nil {
 			return err
 		}
-		r := runner{input: in, page: page.value}
-		return r.explain(value.value, b, asJSON.value)
+		r := runner{Input: in, page: page.Value}
+		return r.explain(value.Value, b, asJSON.Value)
 	}
-	return a.withOut(c, outRoute{".html", page})
+	return a.WithOut(c, app.OutRoute{Extension: ".html", Flag: page})
 }
 
 // oneWord reads a word of a recording.
@@ -123,31 +125,31 @@ func tell(t *trace.Reader, value string) ([]report.Sentence, error) {
 	return trail, err
 }
 
-func (a *app) explainTrace(t *trace.Reader, file, value string, asJSON bool) (err error) {
+func explainTrace(a *app.App, t *trace.Reader, file, value string, asJSON bool) (err error) {
 	h := t.Header()
 	j := tracedJSON{Scenario: h.Scenario, Seed: h.Seed, Verdict: h.Verdict}
 	var programs *story.Story
 	if value != "" || !story.Applies(t) {
 		j.Story, err = tell(t, value)
-	} else if programs, err = story.Tell(story.Input{Trace: t, Program: a.again, Source: cmdline.Quote(file)}); err == nil {
+	} else if programs, err = story.Tell(story.Input{Trace: t, Program: a.Again, Source: cmdline.Quote(file)}); err == nil {
 		j.Story, j.programsJSON = programs.Sentences(), newProgramsJSON(programs)
 	}
 	switch {
 	case err != nil:
 		return err
 	case asJSON:
-		return a.printJSON(j)
+		return a.PrintJSON(j)
 	case programs != nil:
-		_, err := fmt.Fprint(a.stdout, programs)
+		_, err := fmt.Fprint(a.Stdout, programs)
 		return err
 	}
-	fmt.Fprintf(a.stdout, "%s  %s\n", seedLine(&h), h.Verdict)
-	return report.WriteStory(a.stdout, j.Story)
+	fmt.Fprintf(a.Stdout, "%s  %s\n", seedLine(&h), h.Verdict)
+	return report.WriteStory(a.Stdout, j.Story)
 }
 
 // explain runs the plan, recorded, and tells its story.
 func (r *runner) explain(value string, b branching, asJSON bool) error {
-	if err := r.checkOutput("report", r.page); err != nil {
+	if err := r.CheckOutput("report", r.page); err != nil {
 		return err
 	}
 	t, result, err := r.Record()
@@ -156,7 +158,7 @@ func (r *runner) explain(value string, b branching, asJSON bool) error {
 	}
 	r.result = result
 	if !r.result.Expected {
-		r.escalate(exitViolated)
+		r.Escalate(app.ExitViolated)
 	}
 	j := storyJSON{Result: replay.NewResult(r.result)}
 	var programs *story.Story
@@ -169,21 +171,21 @@ func (r *runner) explain(value string, b branching, asJSON bool) error {
 		return err
 	}
 	if r.page != "" {
-		if err := writePage("report", r.page, t, programs, report.About{Commands: r.commands(), Chance: j.Chance}); err != nil {
+		if err := app.WritePage("report", r.page, t, programs, report.About{Commands: r.commands(), Chance: j.Chance}); err != nil {
 			return err
 		}
 	}
 	switch {
 	case asJSON:
 		j.programsJSON = newProgramsJSON(programs)
-		return r.printJSON(j)
+		return r.PrintJSON(j)
 	case programs != nil:
-		_, err := fmt.Fprint(r.stdout, programs)
+		_, err := fmt.Fprint(r.Stdout, programs)
 		return err
 	}
-	fmt.Fprintf(r.stdout, "%s seed=%d  %s\n", r.result.Scenario, r.Plan.Seed, r.result.Line())
+	fmt.Fprintf(r.Stdout, "%s seed=%d  %s\n", r.result.Scenario, r.Plan.Seed, r.result.Line())
 	r.printChance(j.Chance)
-	return report.WriteStory(r.stdout, j.Story)
+	return report.WriteStory(r.Stdout, j.Story)
 }
 
 // tellStory returns the sentences of the run's story, and all of it if real programs violate a property. curve may be nil.
@@ -192,7 +194,7 @@ func (r *runner) tellStory(t *trace.Reader, curve *chance.Curve) (*story.Story, 
 		sentences, err := report.Story(t)
 		return nil, sentences, err
 	}
-	s, err := story.Tell(story.Input{Trace: t, Scenario: r.Scenario, Result: r.result, Chance: curve, Program: r.again, Source: r.arguments()})
+	s, err := story.Tell(story.Input{Trace: t, Scenario: r.Scenario, Result: r.result, Chance: curve, Program: r.Again, Source: r.Arguments()})
 	if err != nil {
 		return nil, nil, err
 	}

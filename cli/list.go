@@ -5,43 +5,41 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
+	"github.com/seedbed-sim/seedbed/cli/internal/sweep"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
 
-func (a *app) listCommand() *cobra.Command {
+func listCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list [--out FILE] [--json]",
 		Short: "List the scenarios.",
 		Long: `List the scenarios by name. A demonstration is broken on purpose and must violate the property that it names. All
 other scenarios must satisfy all of their properties.`,
-		Example: a.examples("list", "", "list --json", ""),
+		Example: a.Examples("list", "", "list --json", ""),
 		Args:    noArguments,
 	}
-	asJSON := newSwitch(c, "print JSON: a list of objects")
+	asJSON := flags.NewJSON(c, "print JSON: a list of objects")
 	c.RunE = func(*cobra.Command, []string) error {
-		if asJSON.value {
-			return a.printJSON(listed(a.registry))
+		if asJSON.Value {
+			return a.PrintJSON(listed(a.Registry))
 		}
 		var t cmdline.Table
-		for _, s := range a.registry.All() {
+		for _, s := range a.Registry.All() {
 			t.Add(s.Name, s.Doc)
 		}
-		return t.Write(a.stdout)
+		return t.Write(a.Stdout)
 	}
-	return a.withOut(c)
+	return a.WithOut(c)
 }
 
 type scenarioJSON struct {
-	Name    string      `json:"name"`
-	Doc     string      `json:"doc"`
-	Anomaly string      `json:"anomaly,omitempty"` // the property that a demonstration violates
-	Floors  []floorJSON `json:"floors,omitempty"`  // least medians of a sweep
-}
-
-type floorJSON struct {
-	Count string `json:"count"`
-	Least int64  `json:"least"`
+	Name    string            `json:"name"`
+	Doc     string            `json:"doc"`
+	Anomaly string            `json:"anomaly,omitempty"` // the property that a demonstration violates
+	Floors  []sweep.FloorJSON `json:"floors,omitempty"`  // least medians of a sweep
 }
 
 func listed(r *harness.Registry) []scenarioJSON {
@@ -49,7 +47,7 @@ func listed(r *harness.Registry) []scenarioJSON {
 	for _, s := range r.All() {
 		e := scenarioJSON{Name: s.Name, Doc: s.Doc, Anomaly: s.Anomaly}
 		for _, f := range s.Floors {
-			e.Floors = append(e.Floors, floorJSON(f))
+			e.Floors = append(e.Floors, sweep.FloorJSON(f))
 		}
 		list = append(list, e)
 	}

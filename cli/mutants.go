@@ -17,6 +17,8 @@ import (
 	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/mutants"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -25,7 +27,7 @@ import (
 // leastRanges is how many ranges of seeds a measurement to be written down needs.
 const leastRanges = 5
 
-func (a *app) mutantsCommand() *cobra.Command {
+func mutantsCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "mutants [MODEL|NAME…] [--ranges N] [--seeds N] [--shrink N] [--workers N] [--out FILE] [--mixes] [--json]",
 		Short: "Inject known bugs into the models and count the seeds needed to find each.",
@@ -45,52 +47,52 @@ No source file is changed.
 
 Exit codes: 0 all mutants were found as expected; 1 some were not; 2 a mutant's old lines do not occur exactly once, or
 it does not compile; 130 interrupted.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"mutants raft/figure8", "one mutant",
 			"mutants raft wal", "the mutants of two models",
 			"mutants --out mutants.md", "all mutants, with a Markdown report",
 			"mutants raft --out mutants.md", "update one model's rows in that report",
 			"mutants --mixes --out swarm-mixes.md", "compare swarm testing with other fault mixes"),
 	}
-	ranges := newOption(c, "ranges", "N", fmt.Sprintf("sweep this many ranges of seeds per mutant (default %d)", leastRanges), number(1, 1000))
-	seeds := newOption(c, "seeds", "N", "give up on a range after this many seeds (default 5000)", number(1, 1_000_000))
-	shrink := newOption(c, "shrink", "N", "shrink the first detection in at most this many runs; 0 disables shrinking (default 1000)", number(0, 1_000_000))
-	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
-	page := newOption(c, "write", "FILE", "write a Markdown report to this file, keeping the rows of mutants that are not named", path).alias(c, "out")
+	ranges := flags.New(c, "ranges", "N", fmt.Sprintf("sweep this many ranges of seeds per mutant (default %d)", leastRanges), flags.Number(1, 1000))
+	seeds := flags.New(c, "seeds", "N", "give up on a range after this many seeds (default 5000)", flags.Number(1, 1_000_000))
+	shrink := flags.New(c, "shrink", "N", "shrink the first detection in at most this many runs; 0 disables shrinking (default 1000)", flags.Number(0, 1_000_000))
+	workers := flags.NewWorkers(c)
+	page := flags.New(c, "write", "FILE", "write a Markdown report to this file, keeping the rows of mutants that are not named", flags.Path).Alias(c, "out")
 	mixes := c.Flags().Bool("mixes", false, "compare the swarm with other mixes of faults")
-	asJSON := newSwitch(c, "print JSON: one object")
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, patterns []string) error {
-		b := &mutants.Bench{Ranges: leastRanges, Seeds: 5000, Shrink: 1000, Workers: cmp.Or(workers.value, runtime.GOMAXPROCS(0))}
-		if ranges.given {
-			b.Ranges = uint64(ranges.value)
+		b := &mutants.Bench{Ranges: leastRanges, Seeds: 5000, Shrink: 1000, Workers: cmp.Or(workers.Value, runtime.GOMAXPROCS(0))}
+		if ranges.Given {
+			b.Ranges = uint64(ranges.Value)
 		}
-		if seeds.given {
-			b.Seeds = uint64(seeds.value)
+		if seeds.Given {
+			b.Seeds = uint64(seeds.Value)
 		}
-		if shrink.given {
-			b.Shrink = shrink.value
+		if shrink.Given {
+			b.Shrink = shrink.Value
 		}
 		switch {
-		case *mixes && shrink.given:
+		case *mixes && shrink.Given:
 			return errors.New("--mixes and --shrink cannot be combined: a comparison shrinks nothing")
 		case *mixes:
-			return a.compareMixes(b, patterns, page.value, asJSON.value)
-		case page.given && b.Ranges < leastRanges:
-			return fmt.Errorf("--%s needs medians over at least %d ranges, not %d", page.name, leastRanges, b.Ranges)
+			return compareMixes(a, b, patterns, page.Value, asJSON.Value)
+		case page.Given && b.Ranges < leastRanges:
+			return fmt.Errorf("--%s needs medians over at least %d ranges, not %d", page.Name, leastRanges, b.Ranges)
 		}
-		return a.runMutants(b, patterns, page.value, asJSON.value)
+		return runMutants(a, b, patterns, page.Value, asJSON.Value)
 	}
 	return c
 }
 
-func (a *app) runMutants(b *mutants.Bench, patterns []string, page string, asJSON bool) error {
-	ctx, stop := interruptContext()
+func runMutants(a *app.App, b *mutants.Bench, patterns []string, page string, asJSON bool) error {
+	ctx, stop := app.InterruptContext()
 	defer stop()
 	list, err := plantable(ctx, b, patterns)
 	if err != nil {
 		return err
 	}
-	done := a.showBench(b)
+	done := showBench(a, b)
 	outcomes, err := b.Run(ctx, list)
 	done()
 	if err != nil {
@@ -103,14 +105,14 @@ func (a *app) runMutants(b *mutants.Bench, patterns []string, page string, asJSO
 			broken = append(broken, o.Name+": "+o.Error)
 		}
 		if !o.Verdict.Good() {
-			a.escalate(exitViolated)
+			a.Escalate(app.ExitViolated)
 		}
 	}
-	report := b.Report(a.commandLine(), outcomes)
+	report := b.Report(commandLine(a), outcomes)
 	if asJSON {
-		err = a.printJSON(report)
+		err = a.PrintJSON(report)
 	} else {
-		err = a.printMutants(report)
+		err = printMutants(a, report)
 	}
 	switch {
 	case err != nil:
@@ -118,9 +120,9 @@ func (a *app) runMutants(b *mutants.Bench, patterns []string, page string, asJSO
 	case len(broken) > 0:
 		return errors.New(strings.Join(broken, "; "))
 	case ctx.Err() != nil:
-		fmt.Fprintf(a.stderr, "%s: interrupted: these are the results so far\n", a.name)
-		if a.code == exitExpected {
-			a.escalate(exitInterrupted)
+		fmt.Fprintf(a.Stderr, "%s: interrupted: these are the results so far\n", a.Name)
+		if a.Code == app.ExitExpected {
+			a.Escalate(app.ExitInterrupted)
 		}
 	case page != "":
 		return writeMutants(b, report, page, len(patterns) > 0)
@@ -148,31 +150,31 @@ func writeMutants(b *mutants.Bench, r *mutants.Report, file string, some bool) e
 }
 
 // compareMixes prints, or writes, how soon the mutants are found with each mix.
-func (a *app) compareMixes(b *mutants.Bench, patterns []string, page string, asJSON bool) error {
-	ctx, stop := interruptContext()
+func compareMixes(a *app.App, b *mutants.Bench, patterns []string, page string, asJSON bool) error {
+	ctx, stop := app.InterruptContext()
 	defer stop()
 	list, err := plantable(ctx, b, patterns)
 	if err != nil {
 		return err
 	}
-	done := a.showBench(b)
+	done := showBench(a, b)
 	all, err := b.Compare(ctx, list)
 	done()
 	if err != nil {
 		return err
 	}
-	report := b.MixReport(a.commandLine(), all)
+	report := b.MixReport(commandLine(a), all)
 	if asJSON {
-		err = a.printJSON(report)
+		err = a.PrintJSON(report)
 	} else {
 		t := cmdline.Table{Right: len(mutants.MixColumns) - 1}
 		t.Add(mutants.MixColumns...)
 		for _, c := range all {
 			t.Add(c.Row()...)
 		}
-		if err = t.Write(a.stdout); err == nil {
+		if err = t.Write(a.Stdout); err == nil {
 			for _, against := range report.Against {
-				fmt.Fprintf(a.stdout, "\n%s.\n", against)
+				fmt.Fprintf(a.Stdout, "\n%s.\n", against)
 			}
 		}
 	}
@@ -185,8 +187,8 @@ func (a *app) compareMixes(b *mutants.Bench, patterns []string, page string, asJ
 	case err != nil:
 		return err
 	case ctx.Err() != nil:
-		fmt.Fprintf(a.stderr, "%s: interrupted: these are the results so far\n", a.name)
-		a.escalate(exitInterrupted)
+		fmt.Fprintf(a.Stderr, "%s: interrupted: these are the results so far\n", a.Name)
+		a.Escalate(app.ExitInterrupted)
 	case page != "":
 		return trace.WriteFile(page, report.WritePage)
 	}
@@ -194,8 +196,8 @@ func (a *app) compareMixes(b *mutants.Bench, patterns []string, page string, asJ
 }
 
 // commandLine is what was typed.
-func (a *app) commandLine() string {
-	return strings.Join(append([]string{a.name}, os.Args[1:]...), " ")
+func commandLine(a *app.App) string {
+	return strings.Join(append([]string{a.Name}, os.Args[1:]...), " ")
 }
 
 // plantable returns the mutants of these patterns in the module of this program.
@@ -206,34 +208,34 @@ func plantable(ctx context.Context, b *mutants.Bench, patterns []string) ([]*mut
 	return b.Select(ctx, patterns)
 }
 
-func (a *app) printMutants(r *mutants.Report) error {
+func printMutants(a *app.App, r *mutants.Report) error {
 	t := cmdline.Table{Right: mutants.Numbers}
 	t.Add(mutants.Columns...)
 	for _, o := range r.Outcomes {
 		t.Add(o.Row()...)
 	}
-	if err := t.Write(a.stdout); err != nil {
+	if err := t.Write(a.Stdout); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(a.stdout, "\n%s\n", r.Summary)
+	_, err := fmt.Fprintf(a.Stdout, "\n%s\n", r.Summary)
 	return err
 }
 
 // showBench tells how far a bench is: with a bar on a terminal, and else with a line for each mutant. What it returns ends
 // that.
-func (a *app) showBench(b *mutants.Bench) (done func()) {
+func showBench(a *app.App, b *mutants.Bench) (done func()) {
 	start := time.Now()
-	if !isTerminal(a.stderr) {
+	if !app.IsTerminal(a.Stderr) {
 		b.Doing = func(int, int, string) {}
 		count := 0
 		b.Compared = func(c *mutants.Comparison) {
 			count++
-			fmt.Fprintf(a.stderr, "%s: %d: %s\n", time.Since(start).Round(time.Second), count, strings.Join(c.Row(), "  "))
+			fmt.Fprintf(a.Stderr, "%s: %d: %s\n", time.Since(start).Round(time.Second), count, strings.Join(c.Row(), "  "))
 		}
 		b.Done = func(o *mutants.Outcome) {
 			count++
 			row := o.Row()
-			fmt.Fprintf(a.stderr, "%s: %d: %s %s: %s, median %s\n", time.Since(start).Round(time.Second), count, row[0], o.In, o.Verdict, row[1])
+			fmt.Fprintf(a.Stderr, "%s: %d: %s %s: %s, median %s\n", time.Since(start).Round(time.Second), count, row[0], o.In, o.Verdict, row[1])
 		}
 		return func() {}
 	}
@@ -241,7 +243,7 @@ func (a *app) showBench(b *mutants.Bench) (done func()) {
 	var bar *progressbar.ProgressBar
 	b.Doing = func(at, of int, what string) {
 		if bar == nil {
-			bar = progressbar.NewOptions(of, progressbar.OptionSetWriter(a.stderr), progressbar.OptionSetWidth(30), progressbar.OptionShowCount(),
+			bar = progressbar.NewOptions(of, progressbar.OptionSetWriter(a.Stderr), progressbar.OptionSetWidth(30), progressbar.OptionShowCount(),
 				progressbar.OptionClearOnFinish(), progressbar.OptionSetElapsedTime(true), progressbar.OptionSetPredictTime(true))
 		}
 		bar.Describe(fmt.Sprintf("%s, %d failed", what, failures))

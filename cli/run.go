@@ -13,7 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
+	"github.com/seedbed-sim/seedbed/cli/internal/inspect"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
@@ -23,7 +25,7 @@ import (
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
-func (a *app) runCommand() *cobra.Command {
+func runCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run RUN|DIR [--step K] [--stacks] [--trace FILE] [--report FILE] [--out FILE] [--json]",
 		Short: "Run and check one seed, one plan or a directory of plans.",
@@ -33,7 +35,7 @@ failure is reported.
 
 A plan may come from "plan --out", possibly edited, or from shrink. Given a directory, run executes all its *.json files
 in order of name and summarizes them. A file from another build may produce a different run, so it gets a warning.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"run {scenario} --seed 7", "",
 			"run {scenario} --seed 7 --step 1893", "stop at that step and print the steps before it",
 			"run {scenario} --seed 7 --trace 7.trace", "record a trace, for the trace command",
@@ -41,49 +43,49 @@ in order of name and summarizes them. A file from another build may produce a di
 			"run findings/some-finding.json", "reproduce a sweep's finding",
 			"run testdata/seedbed/TestKV", "run every plan in a corpus"),
 	}
-	which := a.newChoice(c)
-	until := newOption(c, "step", "K", "stop after this step and its handler's other effects, and check the run so far", ordinal("step")).
-		alias(c, "until-step")
-	withStacks := newFlag(c, "stacks", "also show the goroutines of real programs after the last step")
-	record := newOption(c, "trace", "FILE", "record a trace in this file", path)
-	page := newOption(c, "report", "FILE", "write an HTML report to this file", path)
-	asJSON := newSwitch(c, "print JSON: one object")
+	which := a.NewChoice(c)
+	until := flags.New(c, "step", "K", "stop after this step and its handler's other effects, and check the run so far", flags.Ordinal("step")).
+		Alias(c, "until-step")
+	withStacks := flags.NewBool(c, "stacks", "also show the goroutines of real programs after the last step")
+	record := flags.New(c, "trace", "FILE", "record a trace in this file", flags.Path)
+	page := flags.New(c, "report", "FILE", "write an HTML report to this file", flags.Path)
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		source, err := which.parseSource(args)
+		source, err := which.ParseSource(args)
 		if err != nil {
 			return err
 		}
 		if isFolder(source.File) {
-			for _, flag := range []string{until.name, withStacks.name, record.name, page.name} {
+			for _, flag := range []string{until.Name, withStacks.Name, record.Name, page.Name} {
 				if c.Flags().Changed(flag) {
 					return fmt.Errorf("--%s applies to a single run, but %s is a directory; name a plan file", flag, source.File)
 				}
 			}
-			return a.runCorpus(source, asJSON.value)
+			return runCorpus(a, source, asJSON.Value)
 		}
-		in, err := a.openSource(source, resolvePlan)
+		in, err := a.OpenSource(source, app.ResolvePlan)
 		if err != nil {
 			return err
 		}
-		r := runner{input: in, until: until.value, trace: record.value, page: page.value}
+		r := runner{Input: in, until: until.Value, trace: record.Value, page: page.Value}
 		if err := r.run(); err != nil {
 			return err
 		}
 		r.suggestVerify()
-		if withStacks.value {
-			return r.printWithStacks(asJSON.value)
+		if withStacks.Value {
+			return r.printWithStacks(asJSON.Value)
 		}
-		if asJSON.value {
-			return a.printJSON(r.json())
+		if asJSON.Value {
+			return a.PrintJSON(r.json())
 		}
 		return r.print()
 	}
-	return a.withOut(c, outRoute{".trace", record}, outRoute{".html", page})
+	return a.WithOut(c, app.OutRoute{Extension: ".trace", Flag: record}, app.OutRoute{Extension: ".html", Flag: page})
 }
 
 // runner is one run of the run command.
 type runner struct {
-	input
+	app.Input
 	until uint64 // 0 for the whole run
 	trace string // where to; empty for nowhere
 	page  string // likewise
@@ -109,12 +111,12 @@ func (r *runner) run() error {
 	}
 	var recorded bytes.Buffer
 	var err error
-	if err = cmp.Or(r.checkOutput("trace", r.trace), r.checkOutput("report", r.page)); err != nil {
+	if err = cmp.Or(r.CheckOutput("trace", r.trace), r.CheckOutput("report", r.page)); err != nil {
 		return err
 	}
 	beside, _ := report.Linear(r.page, nil)
 	if r.page != "" && r.Scenario.Linear != nil {
-		if err = r.checkOutput("report", beside); err != nil {
+		if err = r.CheckOutput("report", beside); err != nil {
 			return err
 		}
 	}
@@ -130,7 +132,7 @@ func (r *runner) run() error {
 	case r.trace == "":
 		err = run(&recorded)
 	default:
-		err = writeFile("trace", r.trace, func(w io.Writer) error { return run(io.MultiWriter(w, &recorded)) })
+		err = app.WriteFile("trace", r.trace, func(w io.Writer) error { return run(io.MultiWriter(w, &recorded)) })
 	}
 	if err != nil {
 		return err
@@ -152,16 +154,16 @@ func (r *runner) run() error {
 
 func (r *runner) warnOfMissedEvents(missed []nemesis.MissedEvent) {
 	for _, m := range missed {
-		r.warnf("%s: %s", cmp.Or(r.File, r.arguments()), m)
+		r.Warnf("%s: %s", cmp.Or(r.File, r.Arguments()), m)
 	}
 }
 
 func (r *runner) escalateForVerdict() {
 	switch {
 	case r.failure != nil && r.failure.Divergence != nil:
-		r.escalate(exitNondeterministic)
+		r.Escalate(app.ExitNondeterministic)
 	case !r.result.Expected:
-		r.escalate(exitViolated)
+		r.Escalate(app.ExitViolated)
 	}
 }
 
@@ -187,45 +189,25 @@ func (r *runner) writePages(recorded []byte) error {
 		return err
 	}
 	if linear != nil {
-		if err := writeBytes("report", beside, linear); err != nil {
+		if err := app.WriteBytes("report", beside, linear); err != nil {
 			return err
 		}
 	}
-	return writeBytes("report", r.page, page)
+	return app.WriteBytes("report", r.page, page)
 }
 
 // commands are what a page says to type.
 func (r *runner) commands() []report.Command {
 	list := []report.Command{{For: "reproduce", Line: r.repeat()}}
 	if r.result.Verdict == checkers.Invalid {
-		list = append(list, explaining(r.again, r.arguments(), r.Plan)...)
+		list = append(list, app.ExplainCommands(r.Again, r.Arguments(), r.Plan)...)
 	}
 	file := r.trace
 	if file == "" { // which is no more than a command away
 		file = strings.TrimSuffix(r.page, ".html") + ".trace"
-		list = append(list, report.Command{For: "record a trace", Line: fmt.Sprintf("%s run %s --trace %s", r.again, r.arguments(), cmdline.Quote(file))})
+		list = append(list, report.Command{For: "record a trace", Line: fmt.Sprintf("%s run %s --trace %s", r.Again, r.Arguments(), cmdline.Quote(file))})
 	}
-	return append(list, traceCommands(r.again, file)...)
-}
-
-// traceCommands returns the commands that show a trace file; again calls the program.
-func traceCommands(again, file string) []report.Command {
-	return []report.Command{
-		{For: "print the trace", Line: fmt.Sprintf("%s trace %s", again, cmdline.Quote(file))},
-		{For: "view the trace", Line: fmt.Sprintf("%s view %s", again, cmdline.Quote(file))},
-	}
-}
-
-// explaining are commands that explain a violation; again calls the program, and source says which run it is.
-func explaining(again, source string, p nemesis.Plan) []report.Command {
-	list := []report.Command{
-		{For: "shrink", Line: fmt.Sprintf("%s shrink %s", again, source)},
-		{For: "explain", Line: fmt.Sprintf("%s explain %s", again, source)},
-	}
-	if len(p.Faults) > 0 {
-		list = append(list, report.Command{For: "find the necessary faults", Line: fmt.Sprintf("%s diff %s", again, source)})
-	}
-	return list
+	return append(list, app.TraceCommands(r.Again, file)...)
 }
 
 // print says what came of the run: a line, and for a failure all there is to say.
@@ -242,61 +224,52 @@ func (r *runner) print() error {
 	case res.Stopped && res.Verdict == checkers.Valid:
 		verdict = "no violation so far, stopped by --until-step"
 	}
-	fmt.Fprintf(r.stdout, "%s seed=%d  %s; %d steps, %s virtual, %s wall, hash %016x\n", res.Scenario, res.Plan.Seed, verdict,
+	fmt.Fprintf(r.Stdout, "%s seed=%d  %s; %d steps, %s virtual, %s wall, hash %016x\n", res.Scenario, res.Plan.Seed, verdict,
 		res.Steps, res.Virtual, r.wall.Round(100*time.Microsecond), res.Hash)
 	if text := r.Finding.Compare(res); text != "" {
-		fmt.Fprintln(r.stdout, text)
+		fmt.Fprintln(r.Stdout, text)
 	}
 	switch {
 	case r.failure == nil:
 		// One plan may well exercise little, for example after shrinking, so only a sweep fails for that.
 		for _, remark := range r.Scenario.RemarksOn(res) {
 			if remark.Fails {
-				fmt.Fprintln(r.stderr, remarkText("warning", r.Scenario.Name, remark))
+				fmt.Fprintln(r.Stderr, app.RemarkText("warning", r.Scenario.Name, remark))
 			}
 		}
 		return nil
 	case r.failure.Divergence == nil && res.Verdict == checkers.Valid:
-		return r.failure.WriteLast(r.stdout, res.Steps)
+		return r.failure.WriteLast(r.Stdout, res.Steps)
 	}
-	return r.failure.Write(r.stdout, r.repeat())
+	return r.failure.Write(r.Stdout, r.repeat())
 }
 
 // printWithStacks prints a run, and the goroutines at its last step.
 func (r *runner) printWithStacks(asJSON bool) error {
-	programs, texts, err := captureGoroutines(r.input, r.until)
+	programs, texts, err := inspect.CaptureGoroutines(r.Input, r.until)
 	if err != nil {
 		return fmt.Errorf("--stacks: %w", err)
 	}
 	if asJSON {
-		return r.printJSON(struct {
+		return r.PrintJSON(struct {
 			runJSON
-			Programs []programJSON `json:"programs"`
+			Programs []inspect.ProgramJSON `json:"programs"`
 		}{r.json(), programs})
 	}
 	if err := r.print(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprint(r.stdout, "\n", strings.Join(texts, "\n"))
+	_, err = fmt.Fprint(r.Stdout, "\n", strings.Join(texts, "\n"))
 	return err
 }
 
 // repeat is the line that repeats the run.
 func (r *runner) repeat() string {
-	line := r.again + " run " + r.arguments()
+	line := r.Again + " run " + r.Arguments()
 	if r.until > 0 {
 		return fmt.Sprintf("%s --until-step %d", line, r.until)
 	}
-	return line + untilStep(r.Scenario, r.result, r.failure)
-}
-
-// untilStep is the flag that stops at the step of a violation seen online. One that was found when all was over needs the
-// whole run, and runs that differ have no step in common.
-func untilStep(s *harness.Scenario, r *harness.Result, f *harness.Failure) string {
-	if r.Step == 0 || r.Virtual >= clock.Time(r.Plan.Duration+s.Tail) || f != nil && f.Divergence != nil {
-		return ""
-	}
-	return fmt.Sprintf(" --until-step %d", r.Step)
+	return line + app.UntilStep(r.Scenario, r.result, r.failure)
 }
 
 type runJSON struct {

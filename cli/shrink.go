@@ -12,6 +12,9 @@ import (
 	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/findings"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
@@ -19,7 +22,7 @@ import (
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
-func (a *app) shrinkCommand() *cobra.Command {
+func shrinkCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "shrink RUN [--runs R] [--out FILE] [--workers N] [--json]",
 		Short: "Minimize the plan of a failing run.",
@@ -33,28 +36,28 @@ model is meant to tolerate do not count as failures. Ctrl-C stops the search and
 
 Exit codes: 0 the plan was shrunk or is already minimal; 2 the plan does not fail; 3 the failure is not deterministic;
 130 interrupted before a smaller plan was found.`, harness.DefaultShrinkRuns),
-		Example: a.examples(
+		Example: a.Examples(
 			"shrink {scenario} --seed 76", "",
 			"shrink findings/some-finding.json", "shrink a sweep's finding",
 			"shrink {scenario} --seed 76 --runs 200 --out small.json", "",
 			"run small.json", "run the result"),
 	}
-	which := a.newChoice(c)
-	runs := newOption(c, "runs", "R", fmt.Sprintf("try at most this many runs (default %d)", harness.DefaultShrinkRuns), number(1, 1_000_000))
-	out := newOption(c, "out", "FILE", "save the smallest plan in this file", path)
-	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
-	asJSON := newSwitch(c, "print JSON: one object")
+	which := a.NewChoice(c)
+	runs := flags.New(c, "runs", "R", fmt.Sprintf("try at most this many runs (default %d)", harness.DefaultShrinkRuns), flags.Number(1, 1_000_000))
+	out := flags.New(c, "out", "FILE", "save the smallest plan in this file", flags.Path)
+	workers := flags.NewWorkers(c)
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		in, err := which.open(args, resolvePlan)
+		in, err := which.Open(args, app.ResolvePlan)
 		if err != nil {
 			return err
 		}
-		s := shrinker{runner: &runner{input: in}, budget: cmp.Or(runs.value, harness.DefaultShrinkRuns), workers: workers.value, out: out.value}
+		s := shrinker{runner: &runner{Input: in}, budget: cmp.Or(runs.Value, harness.DefaultShrinkRuns), workers: workers.Value, out: out.Value}
 		if err := s.run(); err != nil {
 			return err
 		}
-		if asJSON.value {
-			return a.printJSON(s.json())
+		if asJSON.Value {
+			return a.PrintJSON(s.json())
 		}
 		return s.print()
 	}
@@ -76,15 +79,15 @@ type shrinker struct {
 
 func (s *shrinker) run() error {
 	if s.out == "" {
-		s.out = fmt.Sprintf("%s-seed-%d.shrunk.json", fileName(s.Scenario.Name), s.Plan.Seed)
+		s.out = fmt.Sprintf("%s-seed-%d.shrunk.json", findings.EscapeScenario(s.Scenario.Name), s.Plan.Seed)
 	}
-	if err := s.checkOutput("out", s.out); err != nil {
+	if err := s.CheckOutput("out", s.out); err != nil {
 		return err
 	}
 	if _, err := os.Stat(filepath.Dir(s.out)); err != nil {
 		return fmt.Errorf("--out: %w; name a file in an existing directory", err)
 	}
-	ctx, stop := interruptContext()
+	ctx, stop := app.InterruptContext()
 	defer stop()
 	dog := s.Watchdog
 	first := s.Scenario.Watched(s.Plan, harness.Options{}, dog)
@@ -109,32 +112,32 @@ func (s *shrinker) run() error {
 	if err != nil {
 		return err
 	}
-	if err := writeBytes("out", s.out, data); err != nil {
+	if err := app.WriteBytes("out", s.out, data); err != nil {
 		return err
 	}
 	switch {
 	case s.small.Failure.Divergence != nil:
-		s.escalate(exitNondeterministic)
+		s.Escalate(app.ExitNondeterministic)
 	case s.interrupted && s.small.StructureRuns == 0:
-		s.escalate(exitInterrupted)
+		s.Escalate(app.ExitInterrupted)
 	}
 	return nil
 }
 
 // progress tells how far the search is: a bar on a terminal, and else a line now and then.
 func (s *shrinker) progress() (show func(runs int, smallest *nemesis.Plan), done func()) {
-	if !isTerminal(s.stderr) {
+	if !app.IsTerminal(s.Stderr) {
 		start := time.Now()
 		told := start
 		return func(runs int, smallest *nemesis.Plan) {
-			if now := time.Now(); now.Sub(told) >= lineEvery {
+			if now := time.Now(); now.Sub(told) >= app.LineEvery {
 				told = now
-				fmt.Fprintf(s.stderr, "%s: %d of %d runs; %s\n", now.Sub(start).Round(time.Second), runs, s.budget, planSize(smallest))
+				fmt.Fprintf(s.Stderr, "%s: %d of %d runs; %s\n", now.Sub(start).Round(time.Second), runs, s.budget, planSize(smallest))
 			}
 		}, func() {}
 	}
-	bar := progressbar.NewOptions(s.budget, progressbar.OptionSetWriter(s.stderr), progressbar.OptionSetWidth(30),
-		progressbar.OptionShowCount(), progressbar.OptionClearOnFinish(), progressbar.OptionThrottle(barEvery))
+	bar := progressbar.NewOptions(s.budget, progressbar.OptionSetWriter(s.Stderr), progressbar.OptionSetWidth(30),
+		progressbar.OptionShowCount(), progressbar.OptionClearOnFinish(), progressbar.OptionThrottle(app.BarEvery))
 	return func(runs int, smallest *nemesis.Plan) {
 		bar.Describe(planSize(smallest))
 		bar.Set(min(runs, s.budget-1)) // the bar is full when all is over, and not before
@@ -144,30 +147,30 @@ func (s *shrinker) progress() (show func(runs int, smallest *nemesis.Plan), done
 // planSize is "3 faults, 1 operation, 3 nodes, 1 client".
 func planSize(p *nemesis.Plan) string {
 	return strings.Join([]string{
-		plural(len(p.Faults), "fault"), plural(len(p.Ops), "operation"), plural(p.Nodes, "node"), plural(p.Clients, "client"),
+		app.Plural(len(p.Faults), "fault"), app.Plural(len(p.Ops), "operation"), app.Plural(p.Nodes, "node"), app.Plural(p.Clients, "client"),
 	}, ", ")
 }
 
 func (s *shrinker) print() error {
 	first, small, plan := s.small.First, &s.small.Failure.First, s.small.Plan()
-	fmt.Fprintf(s.stdout, "%s seed=%d  %s\n", first.Scenario, s.Plan.Seed, first.Property)
-	fmt.Fprintf(s.stdout, "  from  %s, %d steps\n", planSize(&first.Plan), first.Steps)
-	fmt.Fprintf(s.stdout, "  to    %s, %d steps\n", planSize(plan), small.Steps)
-	fmt.Fprintf(s.stdout, "  in    %s, %d of them for the structure, and %s\n",
-		plural(s.small.Runs, "run"), s.small.StructureRuns, s.wall.Round(10*time.Millisecond))
+	fmt.Fprintf(s.Stdout, "%s seed=%d  %s\n", first.Scenario, s.Plan.Seed, first.Property)
+	fmt.Fprintf(s.Stdout, "  from  %s, %d steps\n", planSize(&first.Plan), first.Steps)
+	fmt.Fprintf(s.Stdout, "  to    %s, %d steps\n", planSize(plan), small.Steps)
+	fmt.Fprintf(s.Stdout, "  in    %s, %d of them for the structure, and %s\n",
+		app.Plural(s.small.Runs, "run"), s.small.StructureRuns, s.wall.Round(10*time.Millisecond))
 	if s.interrupted {
-		fmt.Fprintln(s.stdout, "  interrupted: this is the smallest plan so far")
+		fmt.Fprintln(s.Stdout, "  interrupted: this is the smallest plan so far")
 	}
 	if s.baseline.Schedules > 0 {
-		fmt.Fprintf(s.stdout, "  rate  %s\n", rateText(s.baseline))
+		fmt.Fprintf(s.Stdout, "  rate  %s\n", rateText(s.baseline))
 	}
-	fmt.Fprintf(s.stdout, "  kept  %s\n\n%s\n", s.out, s.Scenario.Rename(*plan, plan.String()))
-	return s.small.Failure.Write(s.stdout, s.again())
+	fmt.Fprintf(s.Stdout, "  kept  %s\n\n%s\n", s.out, s.Scenario.Rename(*plan, plan.String()))
+	return s.small.Failure.Write(s.Stdout, s.again())
 }
 
 // again is the line that repeats the smallest failure.
 func (s *shrinker) again() string {
-	return fmt.Sprintf("%s run --plan %s%s", s.app.again, cmdline.Quote(s.out), untilStep(s.Scenario, &s.small.Failure.First, s.small.Failure))
+	return fmt.Sprintf("%s run --plan %s%s", s.App.Again, cmdline.Quote(s.out), app.UntilStep(s.Scenario, &s.small.Failure.First, s.small.Failure))
 }
 
 // shrinkJSON is the smallest failure, and how it came about.

@@ -3,12 +3,14 @@ package cli
 import (
 	"encoding/json"
 	"io"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/inspect"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
@@ -52,8 +54,18 @@ func TestStacks(t *testing.T) {
 		assert.Equal(t, c.code, code, c.line)
 		assert.Regexp(t, c.pattern, output, c.line)
 	}
+	recorded := filepath.Join(t.TempDir(), "stopped.trace")
+	execute("run --step 200 --out " + recorded)
+	plan := filepath.Join(t.TempDir(), "plan.json")
+	execute("plan --out " + plan)
+	_, want := execute("stacks --step 200")
+	for _, args := range [][]string{{"stacks", recorded}, {"stacks", plan, "--step", "200"}} {
+		var got strings.Builder
+		require.Zero(t, program.run(args, &got, &got, registry), &got)
+		assert.Equal(t, want, got.String(), args)
+	}
 	_, output := execute("stacks --json --grep main.go:14")
-	var j struct{ Programs []programJSON }
+	var j struct{ Programs []inspect.ProgramJSON }
 	require.NoError(t, json.Unmarshal([]byte(output), &j))
 	require.Len(t, j.Programs[0].Groups, 1)
 	assert.Equal(t, "net/http.(*Server).Serve", j.Programs[0].Groups[0].CreatedBy.Function)

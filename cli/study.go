@@ -13,6 +13,8 @@ import (
 	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/harness/measure"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
@@ -22,89 +24,89 @@ import (
 // mostStudySeeds bounds what a study keeps in memory.
 const mostStudySeeds = 1_000_000
 
-func (a *app) studyCommand() *cobra.Command {
+func studyCommand(a *app.App, studies []*measure.Study) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "study NAME [flags] [--seeds A-B] [--workers N] [--plot FILE] [--json]",
 		Short: "Measure a model over many seeds.",
 		Long: `Measure a model: repeat an experiment over many seeds, and print means with 95 % confidence intervals. Without a name,
 list the studies. Each study has its own flags; see its --help.`,
-		Example: a.examples("study", "list the studies", "study "+a.studies[0].Name+" --help", ""),
+		Example: a.Examples("study", "list the studies", "study "+studies[0].Name+" --help", ""),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return nil
 			}
-			_, err := measure.Find(a.studies, args[0])
+			_, err := measure.Find(studies, args[0])
 			return err
 		},
 		RunE: func(*cobra.Command, []string) error {
 			var t cmdline.Table
-			for _, s := range a.studies {
+			for _, s := range studies {
 				t.Add(s.Name, s.Doc)
 			}
-			return t.Write(a.stdout)
+			return t.Write(a.Stdout)
 		},
 	}
-	for _, s := range a.studies {
-		c.AddCommand(a.oneStudy(s))
+	for _, s := range studies {
+		c.AddCommand(oneStudy(a, s))
 	}
 	return c
 }
 
-func (a *app) oneStudy(s *measure.Study) *cobra.Command {
+func oneStudy(a *app.App, s *measure.Study) *cobra.Command {
 	c := &cobra.Command{
 		Use:   s.Name + " [flags]",
 		Short: s.Doc,
 		Long:  cmp.Or(s.Long, s.Doc),
-		Example: a.examples("study "+s.Name, "", "study "+s.Name+" --seeds 1-100 --plot "+filepath.Base(s.Name)+".svg", "also plot the results",
+		Example: a.Examples("study "+s.Name, "", "study "+s.Name+" --seeds 1-100 --plot "+filepath.Base(s.Name)+".svg", "also plot the results",
 			"study "+s.Name+" --json", ""),
 		Args: noArguments,
 	}
 	c.Flags().SortFlags = false
 	design := s.New(c.Flags())
-	which := newOption(c, "seeds", "A-B", fmt.Sprintf("run these seeds (default 1-%d)", s.Seeds), seedSet)
-	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
-	plot := newOption(c, "plot", "FILE", "plot the results to this .svg or .png file", plotFile)
-	asJSON := newSwitch(c, "print JSON: one object")
+	which := flags.New(c, "seeds", "A-B", fmt.Sprintf("run these seeds (default 1-%d)", s.Seeds), flags.Seeds)
+	workers := flags.NewWorkers(c)
+	plot := flags.New(c, "plot", "FILE", "plot the results to this .svg or .png file", plotFile)
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		d, err := design()
 		if err != nil {
 			return err
 		}
 		rs := seeds.Ranges{{First: 1, Last: s.Seeds}}
-		if which.given {
-			rs = which.value
+		if which.Given {
+			rs = which.Value
 		}
 		switch {
 		case len(rs) > 1:
-			return fmt.Errorf("--seeds: a study takes one range of seeds, such as 1-100, not %s", which.text)
+			return fmt.Errorf("--seeds: a study takes one range of seeds, such as 1-100, not %s", which.Text)
 		case rs.Len() > mostStudySeeds:
 			return fmt.Errorf("--seeds: %d seeds are too many for a study, which takes %d at most", rs.Len(), mostStudySeeds)
 		}
-		r, err := a.study(s, d, rs[0].First, rs.Len(), cmp.Or(workers.value, runtime.GOMAXPROCS(0)))
+		r, err := study(a, s, d, rs[0].First, rs.Len(), cmp.Or(workers.Value, runtime.GOMAXPROCS(0)))
 		if err != nil {
 			return err
 		}
-		if plot.given {
-			draw := func(w io.Writer) error { return r.Draw(w, strings.TrimPrefix(filepath.Ext(plot.value), ".")) }
-			if err := trace.WriteFile(plot.value, draw); err != nil {
+		if plot.Given {
+			draw := func(w io.Writer) error { return r.Draw(w, strings.TrimPrefix(filepath.Ext(plot.Value), ".")) }
+			if err := trace.WriteFile(plot.Value, draw); err != nil {
 				return err
 			}
 		}
-		if asJSON.value {
-			return a.printJSON(resultOf(s, r, rs[0].First))
+		if asJSON.Value {
+			return a.PrintJSON(resultOf(s, r, rs[0].First))
 		}
-		return a.printStudy(r)
+		return printStudy(a, r)
 	}
-	return a.withOut(c, outRoute{".svg", plot}, outRoute{".png", plot})
+	return a.WithOut(c, app.OutRoute{Extension: ".svg", Flag: plot}, app.OutRoute{Extension: ".png", Flag: plot})
 }
 
 // study runs a design with a bar, on a terminal.
-func (a *app) study(s *measure.Study, d *measure.Design, first, count uint64, workers int) (*measure.Result, error) {
-	ctx, stop := interruptContext()
+func study(a *app.App, s *measure.Study, d *measure.Design, first, count uint64, workers int) (*measure.Result, error) {
+	ctx, stop := app.InterruptContext()
 	defer stop()
 	done := func(int, int) {}
-	if isTerminal(a.stderr) {
-		bar := progressbar.NewOptions(len(d.Cases)*int(count), progressbar.OptionSetWriter(a.stderr), progressbar.OptionSetWidth(30),
+	if app.IsTerminal(a.Stderr) {
+		bar := progressbar.NewOptions(len(d.Cases)*int(count), progressbar.OptionSetWriter(a.Stderr), progressbar.OptionSetWidth(30),
 			progressbar.OptionShowCount(), progressbar.OptionClearOnFinish(), progressbar.OptionSetElapsedTime(true),
 			progressbar.OptionSetPredictTime(true), progressbar.OptionSetDescription(s.Name), progressbar.OptionThrottle(100_000_000))
 		done = func(n, _ int) { bar.Set(n) }
@@ -112,7 +114,7 @@ func (a *app) study(s *measure.Study, d *measure.Design, first, count uint64, wo
 	}
 	r, err := d.Run(ctx, first, count, workers, done)
 	if err != nil && ctx.Err() != nil {
-		a.escalate(exitInterrupted)
+		a.Escalate(app.ExitInterrupted)
 	}
 	return r, err
 }
@@ -125,7 +127,7 @@ func plotFile(text string) (string, error) {
 }
 
 // printStudy prints a table: what was measured, with half the width of the interval, and below it what a source has.
-func (a *app) printStudy(r *measure.Result) error {
+func printStudy(a *app.App, r *measure.Result) error {
 	d := r.Design
 	t := cmdline.Table{Right: len(d.Labels) + 2*len(d.Columns)}
 	head := append([]string{}, d.Labels...)
@@ -153,12 +155,12 @@ func (a *app) printStudy(r *measure.Result) error {
 		}
 		t.Add(row...)
 	}
-	if err := t.Write(a.stdout); err != nil {
+	if err := t.Write(a.Stdout); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stdout, "means over %s, ± half the width of their 95 %% intervals\n", plural(int(r.Seeds), "seed"))
+	fmt.Fprintf(a.Stdout, "means over %s, ± half the width of their 95 %% intervals\n", app.Plural(int(r.Seeds), "seed"))
 	for _, note := range r.Notes() {
-		fmt.Fprintf(a.stdout, "%s\n", note)
+		fmt.Fprintf(a.Stdout, "%s\n", note)
 	}
 	return nil
 }

@@ -15,6 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/findings"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
@@ -24,7 +27,7 @@ import (
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
-func (a *app) verifyCommand() *cobra.Command {
+func verifyCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify RUN [--schedules N] [--record] [--out FILE] [--scenario NAME] [--json]",
 		Short: "Check whether a saved failure is fixed, under many schedules.",
@@ -44,53 +47,53 @@ occurs is verified. Other failures are listed separately.
 Exit codes: 0 fixed, or saved as requested; 1 the property is violated, or the plan has another failure; 2 a usage or I/O
 error; 3 the failure is not deterministic; 4 cannot tell: evidence is missing, or the earlier rate is unknown or too low;
 130 interrupted before any failure.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"verify findings/some-finding.json --record", "before the fix: measure the rate",
 			"verify findings/some-finding.json", "after the fix",
 			"verify small.json --out again.json", "keep a schedule that fails on this build"),
 	}
-	which := a.newChoice(c)
-	schedules := newOption(c, "schedules", "N", fmt.Sprintf("run this many other schedules (default: as the earlier rate requires, or else %d, and %d for a model)",
-		verify.ProgramSchedules, verify.ModelSchedules), number(1, 100_000))
-	jitter := newOption(c, "jitter", "D", fmt.Sprintf("change the time between faults by at most this much (default: as recorded, or else %v)",
+	which := a.NewChoice(c)
+	schedules := flags.New(c, "schedules", "N", fmt.Sprintf("run this many other schedules (default: as the earlier rate requires, or else %d, and %d for a model)",
+		verify.ProgramSchedules, verify.ModelSchedules), flags.Number(1, 100_000))
+	jitter := flags.New(c, "jitter", "D", fmt.Sprintf("change the time between faults by at most this much (default: as recorded, or else %v)",
 		perturb.DefaultJitter), jitterSpan)
-	match := newOption(c, "match", "REGEXP", "verify the first failure whose text matches, not the recorded one", expression)
-	scenario := newOption(c, "scenario", "NAME", "run the plan on this scenario or cluster spec instead of its own", path)
-	regression := newFlag(c, "regression", "run the plan as go test does: under fewer schedules, and without other seeds")
-	record := newFlag(c, "record", "write this build's identity, failure and rate into the file")
-	save := newOption(c, "out", "FILE", "save a schedule that fails on this build, with its rate, as a plan", path).alias(c, "save")
-	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
-	asJSON := newSwitch(c, "print JSON: one object")
+	match := flags.New(c, "match", "REGEXP", "verify the first failure whose text matches, not the recorded one", flags.Regexp)
+	scenario := flags.New(c, "scenario", "NAME", "run the plan on this scenario or cluster spec instead of its own", flags.Path)
+	regression := flags.NewBool(c, "regression", "run the plan as go test does: under fewer schedules, and without other seeds")
+	record := flags.NewBool(c, "record", "write this build's identity, failure and rate into the file")
+	save := flags.New(c, "out", "FILE", "save a schedule that fails on this build, with its rate, as a plan", flags.Path).Alias(c, "save")
+	workers := flags.NewWorkers(c)
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := exclude(c, "record", save.name, "--record updates the file itself, and --"+save.name+" writes another"); err != nil {
+		if err := flags.Exclude(c, "record", save.Name, "--record updates the file itself, and --"+save.Name+" writes another"); err != nil {
 			return err
 		}
-		in, err := which.open(args, readOnly)
+		in, err := which.Open(args, app.ReadOnly)
 		if err != nil {
 			return err
 		}
-		v := verifier{runner: &runner{input: in}, record: record.value, out: save}
-		if err := v.prepare(scenario.value); err != nil {
+		v := verifier{runner: &runner{Input: in}, record: record.Value, out: save}
+		if err := v.prepare(scenario.Value); err != nil {
 			return err
 		}
 		o := verify.Defaults(v.Scenario, v.Plan.Baseline)
-		if regression.value {
+		if regression.Value {
 			o.Regression = true
 			o.Schedules = verify.RegressionSchedules(v.Scenario, v.Plan.Baseline)
 		}
-		if record.value && v.Plan.Baseline.Schedules > 0 {
+		if record.Value && v.Plan.Baseline.Schedules > 0 {
 			o.Schedules = v.Plan.Baseline.Schedules // or else it would grow with each recording
 		}
-		o.Schedules, o.Match, o.Workers = cmp.Or(schedules.value, o.Schedules), match.value, workers.value
-		o.Sweep = !o.Regression && (!schedules.given || schedules.value >= verify.ProgramSchedules)
-		if jitter.given {
-			o.Jitter = jitter.value
+		o.Schedules, o.Match, o.Workers = cmp.Or(schedules.Value, o.Schedules), match.Value, workers.Value
+		o.Sweep = !o.Regression && (!schedules.Given || schedules.Value >= verify.ProgramSchedules)
+		if jitter.Given {
+			o.Jitter = jitter.Value
 		}
 		if err := v.run(o); err != nil {
 			return err
 		}
-		if asJSON.value {
-			return a.printJSON(v.json())
+		if asJSON.Value {
+			return a.PrintJSON(v.json())
 		}
 		v.print()
 		return nil
@@ -110,7 +113,7 @@ func jitterSpan(text string) (time.Duration, error) {
 type verifier struct {
 	*runner // of the plan to verify
 	record  bool
-	out     *option[string]
+	out     *flags.Option[string]
 
 	report      *verify.Report
 	saved       string // the file that was written, if any
@@ -126,11 +129,11 @@ func (v *verifier) prepare(scenario string) error {
 		v.Plan.Scenario = scenario
 		v.Scenario = nil
 	}
-	if err := v.checkOutput(v.out.name, v.out.value); err != nil {
+	if err := v.CheckOutput(v.out.Name, v.out.Value); err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Dir(v.out.value)); err != nil {
-		return fmt.Errorf("--%s: %w; name a file in an existing directory", v.out.name, err)
+	if _, err := os.Stat(filepath.Dir(v.out.Value)); err != nil {
+		return fmt.Errorf("--%s: %w; name a file in an existing directory", v.out.Name, err)
 	}
 	if err := v.Resolve(); err != nil {
 		return err
@@ -138,29 +141,29 @@ func (v *verifier) prepare(scenario string) error {
 	bare := v.Plan
 	bare.Build, bare.Baseline = "", nemesis.Baseline{}
 	for _, text := range v.Scenario.Warnings(bare) {
-		v.warnf("%s: %s", v.Run, text)
+		v.Warnf("%s: %s", v.Run, text)
 	}
 	return nil
 }
 
 func (v *verifier) run(o verify.Options) (err error) {
-	ctx, stop := interruptContext()
+	ctx, stop := app.InterruptContext()
 	defer stop()
-	o.Watchdog, o.Progress = v.Watchdog, v.countRuns("runs", 0)
+	o.Watchdog, o.Progress = v.Watchdog, countRuns(v.App, "runs", 0)
 	if v.report, err = verify.Check(ctx, v.Scenario, v.Plan, o); err != nil {
 		return err
 	}
 	v.interrupted = ctx.Err() != nil
 	v.warnOfMissedEvents(v.report.Missed)
 	switch r := v.report; {
-	case r.Example != nil && (v.record || v.out.given) && !v.interrupted:
+	case r.Example != nil && (v.record || v.out.Given) && !v.interrupted:
 		return v.save(ctx, o)
 	case r.Example != nil || slices.ContainsFunc(r.Others, v.concernsPlan):
-		v.escalate(exitViolated)
+		v.Escalate(app.ExitViolated)
 	case v.interrupted:
-		v.escalate(exitInterrupted)
+		v.Escalate(app.ExitInterrupted)
 	case r.Verdict() == verify.CannotTell:
-		v.escalate(exitInconclusive)
+		v.Escalate(app.ExitInconclusive)
 	}
 	return nil
 }
@@ -173,21 +176,21 @@ func (v *verifier) concernsPlan(o verify.Other) bool {
 // warnIfFragile follows the saving of a plan that may become a regression test.
 func (r *runner) warnIfFragile(file string, b nemesis.Baseline) {
 	if text := verify.DescribeFragility(b, verify.RegressionSchedules(r.Scenario, b)); text != "" {
-		r.warnf("%s: %s", file, text)
+		r.Warnf("%s: %s", file, text)
 	}
 }
 
 // countRuns returns a function that reports the progress of slow work now and then. total is 0 if it is unknown.
-func (a *app) countRuns(noun string, total int) func(runs int) {
+func countRuns(a *app.App, noun string, total int) func(runs int) {
 	if total > 0 {
 		noun = fmt.Sprintf("of %d %s", total, noun)
 	}
 	start := time.Now()
 	last := start
 	return func(runs int) {
-		if now := time.Now(); now.Sub(last) >= lineEvery {
+		if now := time.Now(); now.Sub(last) >= app.LineEvery {
 			last = now
-			fmt.Fprintf(a.stderr, "%s: %d %s\n", now.Sub(start).Round(time.Second), runs, noun)
+			fmt.Fprintf(a.Stderr, "%s: %d %s\n", now.Sub(start).Round(time.Second), runs, noun)
 		}
 	}
 }
@@ -199,15 +202,15 @@ func (v *verifier) save(ctx context.Context, o verify.Options) error {
 		return err
 	}
 	if failure.Divergence != nil {
-		fmt.Fprintf(v.stderr, "%s: the failure is not deterministic: %s\n", v.name, failure.Divergence)
-		v.escalate(exitNondeterministic)
+		fmt.Fprintf(v.Stderr, "%s: the failure is not deterministic: %s\n", v.Name, failure.Divergence)
+		v.Escalate(app.ExitNondeterministic)
 		return nil
 	}
 	plan, err := v.report.Plan(ctx, v.Scenario, o)
 	if err != nil {
 		return err
 	}
-	flag, file, encode := v.out.name, v.out.value, plan.JSON
+	flag, file, encode := v.out.Name, v.out.Value, plan.JSON
 	if v.record {
 		flag, file = "record", v.File
 		if v.Finding != nil {
@@ -220,7 +223,7 @@ func (v *verifier) save(ctx context.Context, o verify.Options) error {
 	}
 	v.saved = file
 	v.warnIfFragile(file, plan.Baseline)
-	return writeBytes(flag, file, data)
+	return app.WriteBytes(flag, file, data)
 }
 
 // renewFinding returns the finding with this build's rate. If the run is no longer the same, the sweep's counts and trace do not
@@ -229,8 +232,8 @@ func (v *verifier) renewFinding(failure *harness.Failure, now nemesis.Baseline) 
 	f := v.Finding
 	if run := failure.Again; f.Hash != replay.FormatHash(run.Hash) || f.Scenario != run.Scenario {
 		run.Plan.Baseline = nemesis.Baseline{}
-		f = v.newFinding(&run, "")
-		line := fmt.Sprintf("%s run --plan %s", v.again, cmdline.Quote(v.File))
+		f = findings.New(v.App, &run, "")
+		line := fmt.Sprintf("%s run --plan %s", v.Again, cmdline.Quote(v.File))
 		f.Commands = replay.Commands{Seed: line, Plan: line} // no seed draws this plan
 	}
 	f.Digest, f.Rate = now.Digest, replay.NewRate(now)
@@ -240,9 +243,9 @@ func (v *verifier) renewFinding(failure *harness.Failure, now nemesis.Baseline) 
 func (v *verifier) print() {
 	r := v.report
 	line := func(label, format string, args ...any) {
-		fmt.Fprintf(v.stdout, "  %-8s %s\n", label, harness.Printable(fmt.Sprintf(format, args...)))
+		fmt.Fprintf(v.Stdout, "  %-8s %s\n", label, harness.Printable(fmt.Sprintf(format, args...)))
 	}
-	fmt.Fprintf(v.stdout, "%s  %s\n", v.Scenario.Name, planSize(&v.Plan))
+	fmt.Fprintf(v.Stdout, "%s  %s\n", v.Scenario.Name, planSize(&v.Plan))
 	if r.Now.Property != "" {
 		line("failure", "%s", nemesis.Baseline{Property: r.Now.Property, Symptom: r.Now.Symptom})
 	}
@@ -271,21 +274,21 @@ func (v *verifier) print() {
 	switch {
 	case v.saved != "":
 		line("saved", "%s", v.saved)
-	case v.record || v.out.given:
+	case v.record || v.out.Given:
 		line("saved", "nothing")
 	case r.Example != nil && !r.OwnFails:
 		line("next", "add --save FILE to keep a schedule that fails on this build")
 	case r.Example == nil && len(r.Others) > 0:
 		line("next", "add --match REGEXP --save FILE to keep a schedule with another failure")
 	}
-	fmt.Fprintf(v.stdout, "%s: %s\n", r.Verdict(), harness.Printable(r.Reason()))
+	fmt.Fprintf(v.Stdout, "%s: %s\n", r.Verdict(), harness.Printable(r.Reason()))
 }
 
 // rateText is "12 of 50 schedules (24%), build 0a1b2c3d4e5f".
 func rateText(b nemesis.Baseline) string {
 	text := "rate unknown"
 	if b.Schedules > 0 {
-		text = fmt.Sprintf("%d of %s (%.3g%%)", b.Failed, plural(b.Schedules, "schedule"), 100*float64(b.Failed)/float64(b.Schedules))
+		text = fmt.Sprintf("%d of %s (%.3g%%)", b.Failed, app.Plural(b.Schedules, "schedule"), 100*float64(b.Failed)/float64(b.Schedules))
 	}
 	if b.SearchRuns > 0 {
 		text += fmt.Sprintf(", %d of %d variants and fresh seeds", b.SearchFailed, b.SearchRuns)
@@ -302,8 +305,8 @@ func (r *runner) suggestVerify() {
 	passed := r.result.Verdict == checkers.Valid && !r.result.Stopped
 	otherSeedbed := r.Plan.Build != "" && r.Plan.Build != harness.ThisBuild()
 	if r.File != "" && is != "" && (was != "" && was != is || passed && otherSeedbed) {
-		fmt.Fprintf(r.stderr, "%s: one run on another build does not show whether the bug is fixed; use: %s verify %s\n",
-			r.name, r.again, cmdline.Quote(r.File))
+		fmt.Fprintf(r.Stderr, "%s: one run on another build does not show whether the bug is fixed; use: %s verify %s\n",
+			r.Name, r.Again, cmdline.Quote(r.File))
 	}
 }
 

@@ -1,13 +1,14 @@
-package cli
+package sweep
 
 import (
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
+
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
 )
 
 // progress tells how far a sweep is: a bar on a terminal, and else a line now and then. Workers only count; a goroutine of
@@ -23,20 +24,15 @@ type progress struct {
 	group sync.WaitGroup
 }
 
-const (
-	barEvery  = 100 * time.Millisecond
-	lineEvery = 15 * time.Second
-)
-
 func (s *sweep) startProgress() *progress {
 	p := &progress{spent: s.spent, start: time.Now(), quit: make(chan struct{})}
 	if s.seeds != nil {
 		p.total = int64(min(s.seeds.Len(), 1<<40)) * int64(len(s.list))
 	}
 	p.begin("")
-	show, every := s.lines(p), lineEvery
-	if isTerminal(s.stderr) {
-		show, every = s.bar(p), barEvery
+	show, every := s.lines(p), app.LineEvery
+	if app.IsTerminal(s.Stderr) {
+		show, every = s.bar(p), app.BarEvery
 	}
 	p.group.Go(func() {
 		tick := time.NewTicker(every)
@@ -67,7 +63,7 @@ func (s *sweep) bar(p *progress) func(over bool) {
 	if top == 0 {
 		top, count = int64(p.spent), func(*progressbar.ProgressBar) {}
 	}
-	bar := progressbar.NewOptions64(top, count, progressbar.OptionSetWriter(s.stderr), progressbar.OptionSetWidth(30),
+	bar := progressbar.NewOptions64(top, count, progressbar.OptionSetWriter(s.Stderr), progressbar.OptionSetWidth(30),
 		progressbar.OptionClearOnFinish(), progressbar.OptionSetElapsedTime(true), progressbar.OptionSetPredictTime(true))
 	text := ""
 	return func(over bool) {
@@ -98,17 +94,7 @@ func (s *sweep) lines(p *progress) func(over bool) {
 			of = fmt.Sprintf(" of %d", p.total)
 		}
 		done := p.done.Load()
-		fmt.Fprintf(s.stderr, "%s: %d%s seeds, %d failed, %s seeds/s; %s\n", past.Round(time.Second), done, of, p.failed.Load(),
+		fmt.Fprintf(s.Stderr, "%s: %d%s seeds, %d failed, %s seeds/s; %s\n", past.Round(time.Second), done, of, p.failed.Load(),
 			short(float64(done)/past.Seconds()), p.scenario.Load())
 	}
-}
-
-// isTerminal tells whether w is one, or at least a device of characters.
-func isTerminal(w any) bool {
-	f, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }

@@ -1,4 +1,4 @@
-package cli
+package inspect
 
 import (
 	"bufio"
@@ -12,11 +12,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 )
 
-func (a *app) logsCommand() *cobra.Command {
+func logsCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "logs RUN [--node NODES] [--from T] [--to T] [--step K] [--grep REGEXP] [--level L] [--out FILE] [--json]",
 		Short: "Print the merged output of a run's programs.",
@@ -27,50 +29,50 @@ and exits of programs. --grep and --level leave those in place, as context; --on
 Levels are recognized in the formats of slog, zap, zerolog, logrus, hclog, glog and klog, in brackets such as [ERR], and
 in panics. Colors are removed, and other control characters are escaped. A trace holds at most 128 lines per step and
 1024 bytes per line; a seed or a plan gives the complete output. The exit code does not depend on the run's verdict.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"logs seedbed.yaml --seed 7", "",
 			"logs findings/some-finding.json --level warn", "warnings and errors only",
 			"logs 7.trace --node n1,n2 --from 12s --to 14.5s", "two nodes, for a time",
 			"logs 7.trace --grep 'snapshot|compact' --files", "matching lines and file operations"),
 	}
-	which := a.newChoice(c)
-	nodes := newOption(c, "node", "NODES", "print these nodes only, separated by commas", nodeList)
-	from := newOption(c, "from", "T", "begin at this virtual time, such as 12.5s", virtualTime)
-	to := newOption(c, "to", "T", "end at this virtual time", inclusiveTime)
-	step := newOption(c, "step", "K", "end after this step", ordinal("step"))
-	pattern := newOption(c, "grep", "REGEXP", "print only output that matches", expression)
-	level := newOption(c, "level", "L", "print only output of this level or above: debug, info, warn, error, fatal", logline.ParseLevel)
-	files := newFlag(c, "files", "also print each file operation")
-	onlyOutput := newFlag(c, "only-output", "omit the simulator's lines")
-	asJSON := newSwitch(c, "print JSON: one object per line")
+	which := a.NewChoice(c)
+	nodes := flags.New(c, "node", "NODES", "print these nodes only, separated by commas", nodeList)
+	from := flags.New(c, "from", "T", "begin at this virtual time, such as 12.5s", flags.VirtualTime)
+	to := flags.New(c, "to", "T", "end at this virtual time", flags.InclusiveTime)
+	step := flags.New(c, "step", "K", "end after this step", flags.Ordinal("step"))
+	pattern := flags.New(c, "grep", "REGEXP", "print only output that matches", flags.Regexp)
+	level := flags.New(c, "level", "L", "print only output of this level or above: debug, info, warn, error, fatal", logline.ParseLevel)
+	files := flags.NewBool(c, "files", "also print each file operation")
+	onlyOutput := flags.NewBool(c, "only-output", "omit the simulator's lines")
+	asJSON := flags.NewJSON(c, "print JSON: one object per line")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		filter := runlog.Filter{Nodes: nodes.value, From: from.value, Files: files.value, Pattern: pattern.value, Level: level.value}
-		filter.To = to.pointer()
-		if to.given && from.value > to.value {
-			return fmt.Errorf("--from %s is after --to %s; swap them", from.text, to.text)
+		filter := runlog.Filter{Nodes: nodes.Value, From: from.Value, Files: files.Value, Pattern: pattern.Value, Level: level.Value}
+		filter.To = to.Pointer()
+		if to.Given && from.Value > to.Value {
+			return fmt.Errorf("--from %s is after --to %s; swap them", from.Text, to.Text)
 		}
-		if err := exclude(c, files.name, onlyOutput.name, "file operations are not output"); err != nil {
+		if err := flags.Exclude(c, files.Name, onlyOutput.Name, "file operations are not output"); err != nil {
 			return err
 		}
-		in, err := which.open(args, preferTrace)
+		in, err := which.Open(args, app.PreferTrace)
 		if err != nil {
 			return err
 		}
-		return printLog(in, filter.Nodes, asJSON.value, func(e runlog.Entry) bool {
-			return filter.Accepts(e) && (e.Kind == runlog.Output || !onlyOutput.value) && (!step.given || e.Step <= step.value)
+		return printLog(in, filter.Nodes, asJSON.Value, func(e runlog.Entry) bool {
+			return filter.Accepts(e) && (e.Kind == runlog.Output || !onlyOutput.Value) && (!step.Given || e.Step <= step.Value)
 		})
 	}
-	return a.withOut(c)
+	return a.WithOut(c)
 }
 
 // printLog prints the entries that selects accepts, unless the run lacks one of the nodes.
-func printLog(in input, nodes []string, asJSON bool, selects func(runlog.Entry) bool) error {
+func printLog(in app.Input, nodes []string, asJSON bool, selects func(runlog.Entry) bool) error {
 	names, err := in.NodeNames()
 	if err != nil {
 		return err
 	}
 	// A workload runs on a machine that the plan does not list, so only the run can tell that a name is wrong. The output waits for that.
-	out, held := in.stdout, new(bytes.Buffer)
+	out, held := in.Stdout, new(bytes.Buffer)
 	if slices.ContainsFunc(nodes, func(name string) bool { return !slices.Contains(names, name) }) {
 		out = held
 	}
@@ -88,14 +90,14 @@ func printLog(in input, nodes []string, asJSON bool, selects func(runlog.Entry) 
 		err = cmp.Or(err, checkNodeName("node", name, names))
 	}
 	if err == nil {
-		_, err = held.WriteTo(in.stdout)
+		_, err = held.WriteTo(in.Stdout)
 	}
 	return err
 }
 
 func nodeList(text string) (names []string, err error) {
 	for name := range strings.SplitSeq(text, ",") {
-		if name, err = nodeName(strings.TrimSpace(name)); err != nil {
+		if name, err = flags.NodeName(strings.TrimSpace(name)); err != nil {
 			return nil, err
 		}
 		names = append(names, name)
@@ -136,7 +138,7 @@ func (p *logPrinter) flush() { _ = p.out.Flush() }
 
 func checkNodeName(noun, name string, names []string) error {
 	if !slices.Contains(names, name) {
-		return fmt.Errorf("--node: the run has no %s %q; choose one of %s", noun, name, listSome(names))
+		return fmt.Errorf("--node: the run has no %s %q; choose one of %s", noun, name, app.ListSome(names))
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package cli
+package inspect
 
 import (
 	"bytes"
@@ -11,28 +11,30 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/story"
 	"github.com/seedbed-sim/seedbed/report"
 )
 
-func (a *app) viewCommand() *cobra.Command {
+func viewCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "view RUN [--from-step K] [--step K] [--out FILE]",
 		Short: "Browse a run in a web browser.",
 		Long: `Serve an interactive view of a run on a free local port until Ctrl-C. Other machines and other web pages cannot access
 it. The browser loads the trace in pieces, so long traces work too. Above 20 million steps it shows one range at a time,
 starting with the range that ends at the violation, or at the end of the run.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"run {scenario} --seed 7 --trace 7.trace", "record a trace",
 			"view 7.trace", "browse it",
 			"view 7.trace --from-step 1800", "start at step 1800"),
 	}
-	openWindow := a.newWindow(c, "show")
-	out := newOption(c, "out", "FILE", "write the whole run to this HTML file, and serve nothing", path)
+	openWindow := newWindow(a, c, "show")
+	out := flags.New(c, "out", "FILE", "write the whole run to this HTML file, and serve nothing", flags.Path)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		for _, flag := range []string{"from-step", "to-step", "step"} {
-			if err := exclude(c, out.name, flag, "the file holds the whole run"); err != nil {
+			if err := flags.Exclude(c, out.Name, flag, "the file holds the whole run"); err != nil {
 				return err
 			}
 		}
@@ -40,13 +42,13 @@ starting with the range that ends at the violation, or at the end of the run.`,
 		if err != nil {
 			return err
 		}
-		if out.given {
-			if err := w.checkOutput(out.name, out.value); err != nil {
+		if out.Given {
+			if err := w.CheckOutput(out.Name, out.Value); err != nil {
 				return err
 			}
-			return writePage(out.name, out.value, w.trace, nil, report.About{Commands: w.commands()})
+			return app.WritePage(out.Name, out.Value, w.trace, nil, report.About{Commands: w.commands()})
 		}
-		ctx, stop := interruptContext()
+		ctx, stop := app.InterruptContext()
 		defer stop()
 		return w.serve(ctx)
 	}
@@ -57,17 +59,17 @@ starting with the range that ends at the violation, or at the end of the run.`,
 // easier to share.
 func (w stepWindow) commands() []report.Command {
 	h := w.trace.Header()
-	source := w.arguments()
+	source := w.Arguments()
 	if w.Recorded != nil && w.Resolve() == nil {
 		if plan, err := json.Marshal(w.Scenario.Plan(h.Seed)); err == nil && bytes.Equal(plan, h.Plan) {
 			source = fmt.Sprintf("%s --seed %d", cmdline.Quote(h.Scenario), h.Seed)
 		}
 	}
-	list := []report.Command{{For: "reproduce", Line: fmt.Sprintf("%s run %s", w.again, source)}}
+	list := []report.Command{{For: "reproduce", Line: fmt.Sprintf("%s run %s", w.Again, source)}}
 	if h.Violated() {
-		list = append(list, explaining(w.again, source, w.Plan)...)
+		list = append(list, app.ExplainCommands(w.Again, source, w.Plan)...)
 	}
-	return append(list, report.Command{For: "print the trace", Line: fmt.Sprintf("%s trace %s", w.again, w.arguments())})
+	return append(list, report.Command{For: "print the trace", Line: fmt.Sprintf("%s trace %s", w.Again, w.Arguments())})
 }
 
 // serve serves the page of a run until ctx is done.
@@ -98,7 +100,7 @@ func (w stepWindow) serve(ctx context.Context) error {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	done := context.AfterFunc(ctx, func() { server.Close() })
 	defer done()
-	fmt.Fprintf(w.stdout, "http://%s/%s shows %s, until Ctrl-C\n", host, query, w.Run)
+	fmt.Fprintf(w.Stdout, "http://%s/%s shows %s, until Ctrl-C\n", host, query, w.Run)
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}

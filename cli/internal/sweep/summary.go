@@ -1,4 +1,4 @@
-package cli
+package sweep
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/frontend/junit"
@@ -18,7 +19,7 @@ import (
 func (s *sweep) print() {
 	for _, p := range s.parts {
 		for _, f := range s.failuresOf(p) {
-			fmt.Fprintln(s.stdout, f.Text)
+			fmt.Fprintln(s.Stdout, f.Text)
 		}
 	}
 	// Write errors stay in the sink, which reports the first.
@@ -37,7 +38,7 @@ func (s *sweep) print() {
 func (s *sweep) failuresOf(p *part) (list []junit.Problem) {
 	add := func(f *harness.Failure, signature, footer string) {
 		var b strings.Builder
-		again := fmt.Sprintf("%s run %s --seed %d%s", s.again, cmdline.Quote(p.Scenario.Name), f.First.Seed, untilStep(p.Scenario, &f.First, f))
+		again := fmt.Sprintf("%s run %s --seed %d%s", s.Again, cmdline.Quote(p.Scenario.Name), f.First.Seed, app.UntilStep(p.Scenario, &f.First, f))
 		problem := junit.Problem{Type: "finding", Message: signature}
 		if f.Divergence != nil {
 			problem = junit.Problem{Type: "determinism", Message: "not deterministic"}
@@ -55,7 +56,7 @@ func (s *sweep) failuresOf(p *part) (list []junit.Problem) {
 		add(p.drift, "", "")
 	} else if p.divergence != "" {
 		list = append(list, junit.Problem{Type: "determinism", Message: "not deterministic",
-			Text: fmt.Sprintf("--- FAIL: %s  not deterministic: %s\n  again: %s %s\n", p.Scenario.Name, p.divergence, s.again, p.sweepArguments())})
+			Text: fmt.Sprintf("--- FAIL: %s  not deterministic: %s\n  again: %s %s\n", p.Scenario.Name, p.divergence, s.Again, p.sweepArguments())})
 	}
 	return list
 }
@@ -65,7 +66,7 @@ func (p *part) shortfalls() (list []junit.Problem) {
 	name := p.Scenario.Name
 	for _, r := range p.Remarks() {
 		if r.Fails {
-			list = append(list, junit.Problem{Type: "remark", Message: r.Summary, Text: remarkText("not a pass", name, r)})
+			list = append(list, junit.Problem{Type: "remark", Message: r.Summary, Text: app.RemarkText("not a pass", name, r)})
 		}
 	}
 	missing := p.Missing()
@@ -100,14 +101,14 @@ func (s *sweep) printSeeds() {
 	if len(s.parts) > 1 {
 		t.Add(sum.row("all")...)
 	}
-	fmt.Fprint(s.stdout, t.String(), s.describeTime(sum.wall))
+	fmt.Fprint(s.Stdout, t.String(), s.describeTime(sum.wall))
 }
 
 // describeTime returns the line below a table of results.
 func (s *sweep) describeTime(wall time.Duration) string {
-	how := plural(s.workers, "run") + " at once"
+	how := app.Plural(s.workers, "run") + " at once"
 	if len(s.merged) > 0 {
-		how = "summed over " + plural(len(s.merged), "file")
+		how = "summed over " + app.Plural(len(s.merged), "file")
 	}
 	return fmt.Sprintf("in %s, %s\n", wall.Round(time.Millisecond), how)
 }
@@ -119,7 +120,7 @@ func (p *part) outcome() string {
 		words = append(words, "NOT DETERMINISTIC")
 	}
 	if n := len(p.unexpected()); n > 0 {
-		words = append(words, "FAILED: "+plural(n, "finding"))
+		words = append(words, "FAILED: "+app.Plural(n, "finding"))
 	}
 	if n := len(p.Missing()); n > 0 {
 		words = append(words, fmt.Sprintf("FAILED: %d never held", n))
@@ -186,7 +187,7 @@ func (s *sweep) printContents() {
 		}
 		t.Add(row...)
 	}
-	fmt.Fprint(s.stdout, "\n", t.String())
+	fmt.Fprint(s.Stdout, "\n", t.String())
 }
 
 // printAll prints the counts of a single scenario with its floors, and how often each property was seen to hold.
@@ -200,20 +201,20 @@ func (s *sweep) printAll(p *part) {
 	for _, name := range p.Counts() {
 		t.Add(name, strconv.FormatInt(p.Median(name), 10), floors[name], strconv.FormatInt(p.Total(name), 10))
 	}
-	fmt.Fprint(s.stdout, "\n", t.String())
+	fmt.Fprint(s.Stdout, "\n", t.String())
 	t = cmdline.Table{Right: 3}
 	t.Add("property", "held", "in seeds", "violated in")
 	for _, c := range p.Checks.Tallies() {
 		t.Add(c.String(), strconv.FormatUint(c.Held, 10), strconv.Itoa(c.Runs), strconv.Itoa(c.Violated))
 	}
-	fmt.Fprint(s.stdout, "\n", t.String())
+	fmt.Fprint(s.Stdout, "\n", t.String())
 	t = cmdline.Table{Right: 2}
 	t.Add("coverage point", "times", "in seeds")
 	for _, c := range p.Coverage() {
 		t.Add(c.Name, strconv.FormatInt(c.Times, 10), strconv.FormatInt(c.Runs, 10))
 	}
 	if len(t.Rows) > 1 {
-		fmt.Fprint(s.stdout, "\n", t.String())
+		fmt.Fprint(s.Stdout, "\n", t.String())
 	}
 }
 
@@ -238,7 +239,7 @@ func (s *sweep) printRemarks() {
 		lines = append(lines, "interrupted: these are the results so far")
 	}
 	if len(lines) > 0 {
-		fmt.Fprintf(s.stdout, "\n%s\n", strings.Join(lines, "\n"))
+		fmt.Fprintf(s.Stdout, "\n%s\n", strings.Join(lines, "\n"))
 	}
 }
 
@@ -246,7 +247,7 @@ func (s *sweep) printRemarks() {
 func (p *part) notes() (lines []string) {
 	for _, r := range p.Remarks() {
 		if !r.Fails {
-			lines = append(lines, remarkText("note", p.Scenario.Name, r))
+			lines = append(lines, app.RemarkText("note", p.Scenario.Name, r))
 		}
 	}
 	return lines
@@ -264,11 +265,6 @@ func (p *part) warnings() (lines []string) {
 		lines = append(lines, fmt.Sprintf("warning: %s has a median of %d for %q, below its floor of %d", p.Scenario.Name, p.Median(f.Count), f.Count, f.Least))
 	}
 	return lines
-}
-
-// remarkText formats a remark on a scenario.
-func remarkText(label, scenario string, r harness.Remark) string {
-	return harness.Printable(fmt.Sprintf("%s: %s: %s", label, scenario, strings.ReplaceAll(r.Detail, "\n", "\n  ")))
 }
 
 // printNext ends an overview or a timed sweep, which is how most people begin, with commands that show more: of the first
@@ -293,13 +289,13 @@ func (s *sweep) printNext() {
 		}
 	}
 	var t cmdline.Table
-	t.Add("next: "+s.again+" "+command, "# "+does)
+	t.Add("next: "+s.Again+" "+command, "# "+does)
 	if s.isOverview() {
 		command, does = s.suggestDetails()
-		t.Add("      "+s.again+" "+command, "# "+does)
-		t.Add("      "+s.again+" --help", "# list all commands")
+		t.Add("      "+s.Again+" "+command, "# "+does)
+		t.Add("      "+s.Again+" --help", "# list all commands")
 	}
-	fmt.Fprint(s.stdout, "\n", t.String())
+	fmt.Fprint(s.Stdout, "\n", t.String())
 }
 
 // totals are what scenarios have in common.
@@ -367,11 +363,4 @@ func ratio(n, of int) string {
 	return fmt.Sprintf("%d/%d", n, of)
 }
 
-func countOf(n, of int64) string { return fmt.Sprintf("%d of %s", n, plural(int(of), "seed")) }
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return strconv.Itoa(n) + " " + noun + "s"
-}
+func countOf(n, of int64) string { return fmt.Sprintf("%d of %s", n, app.Plural(int(of), "seed")) }

@@ -1,4 +1,4 @@
-package cli
+package sweep
 
 import (
 	"errors"
@@ -9,12 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/findings"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/results"
 )
 
-func (a *app) mergeCommand() *cobra.Command {
+func MergeCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "merge FILE… [--partial] [--findings DIR] [--tally FILE] [--junit FILE] [-v] [--json]",
 		Short: "Combine the results of several sweeps.",
@@ -26,29 +29,29 @@ Each file records the sweep that it belongs to. If a part is missing or was inte
 --partial merges the available parts anyway. Complete sweeps of different seeds or scenarios can always be merged.
 
 Findings are rerun on this machine, then printed and saved as in a sweep.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"sweep {scenario} --part 1/2 --tally 1.json", "on one machine",
 			"sweep {scenario} --part 2/2 --tally 2.json", "and on another",
 			"merge 1.json 2.json", "combine both",
 			"merge 1.json --partial", "summarize one part"),
 	}
 	output := newOutputFlags(c)
-	partial := newFlag(c, "partial", "merge even if parts of a sweep are missing")
+	partial := flags.NewBool(c, "partial", "merge even if parts of a sweep are missing")
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return errors.New("name the files written by sweep --tally")
 		}
-		all, err := a.mergeFiles(args)
+		all, err := mergeFiles(a, args)
 		if err != nil {
 			return err
 		}
 		missing := all.Missing()
-		if text := strings.Join(missing, "; "); len(missing) > 0 && partial.value {
-			fmt.Fprintf(a.stderr, "%s: warning: missing: %s\n", a.name, text)
+		if text := strings.Join(missing, "; "); len(missing) > 0 && partial.Value {
+			fmt.Fprintf(a.Stderr, "%s: warning: missing: %s\n", a.Name, text)
 		} else if len(missing) > 0 {
 			return fmt.Errorf("missing: %s; name the files of all parts, or merge only these with --partial", text)
 		}
-		s := sweep{app: a, seeds: seeds.Ranges{}, merged: args}
+		s := sweep{App: a, seeds: seeds.Ranges{}, merged: args}
 		if err := output.prepare(&s, args...); err != nil {
 			return err
 		}
@@ -61,14 +64,14 @@ Findings are rerun on this machine, then printed and saved as in a sweep.`,
 }
 
 // mergeFiles reads and combines tally files.
-func (a *app) mergeFiles(files []string) (*results.Results, error) {
+func mergeFiles(a *app.App, files []string) (*results.Results, error) {
 	all := &results.Results{Build: harness.ThisBuild()}
 	for _, file := range files {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			return nil, err
 		}
-		some, err := results.Read(data, all.Build, a.registry.Find)
+		some, err := results.Read(data, all.Build, a.Registry.Find)
 		for i := 0; err == nil && i < len(some.Parts); i++ {
 			if err = all.Add(some.Parts[i]); err != nil {
 				err = fmt.Errorf("%w: an earlier file also contains them; name each part once", err)
@@ -86,10 +89,10 @@ func (a *app) mergeFiles(files []string) (*results.Results, error) {
 
 // confirmMerged reruns the findings of merged results, and sets the exit code.
 func (s *sweep) confirmMerged(all *results.Results) (err error) {
-	if s.folder, err = openFolder(s.dir); err != nil {
+	if s.folder, err = findings.OpenDir(s.dir); err != nil {
 		return err
 	}
-	defer s.folder.close()
+	defer s.folder.Close()
 	for _, one := range all.Parts {
 		p := &part{Tally: one.Tally, seeds: one.Seeds, wall: one.Wall, divergence: one.Divergence}
 		for _, f := range one.Tally.Findings {
@@ -98,7 +101,7 @@ func (s *sweep) confirmMerged(all *results.Results) (err error) {
 				if now := r.Signature(); !results.Refines(now, f.Signature) && p.divergence == "" {
 					p.divergence = fmt.Sprintf("seed %d gives %q here, and gave %q elsewhere", r.Seed, now, f.Signature)
 				}
-				s.folder.keep(s.app, &r, f.Signature)
+				s.folder.Keep(s.App, &r, f.Signature)
 			}
 			again, err := s.confirm(one.Scenario, f)
 			if err != nil {
@@ -128,7 +131,7 @@ func (s *sweep) writeTally(file string, wholes ...results.Sweep) {
 	if err != nil {
 		panic("cli: " + err.Error()) // it holds only what JSON has
 	}
-	s.folder.writeFile(file, append(data, '\n'))
+	s.folder.WriteFile(file, append(data, '\n'))
 }
 
 // fraction is the k-th of n parts.

@@ -1,4 +1,5 @@
-package cli
+// Package sweep has the commands sweep and merge: their progress, summaries and reports. Package harness runs the seeds.
+package sweep
 
 import (
 	"cmp"
@@ -15,6 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/findings"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
@@ -27,11 +31,11 @@ import (
 // be meaningful. The whole catalogue then takes several minutes on two cores.
 const defaultSeeds = 3000
 
-func (a *app) sweepCommand() *cobra.Command {
+func Command(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sweep [SCENARIO…] [--seeds A-B,C | --for TIME] [--seed-from COMMIT] [--part K/N] [--first[=REGEXP]] [--nodes N] [--against REV] [--workers N] [--findings DIR] [--tally FILE] [--junit FILE] [--coverprofile FILE [--coverpkg PATTERNS]] [-v] [--json]",
 		Short: "Run scenarios with many seeds and summarize the results.",
-		Long: a.fill(fmt.Sprintf(`Run the named scenarios, or all of them, with many seeds on all cores, and summarize the results. A name selects a
+		Long: a.Fill(fmt.Sprintf(`Run the named scenarios, or all of them, with many seeds on all cores, and summarize the results. A name selects a
 scenario or a family: "raft" selects raft/kv, raft/log and so on. Suffixes change the size or the fault mix:
 "raft/kv@operations=10x@clients=8" runs ten times the operations with eight clients. The other suffixes are nodes,
 duration, fixed, all, aimed and blind.{specs}
@@ -59,40 +63,40 @@ time. The summary names the largest unreached functions. For models, run the com
 
 A sweep of more than %[2]d scenarios from several families prints one row per family and only counts those warnings; -v
 prints the tables for every scenario. Ctrl-C stops a sweep and summarizes the results so far.`, defaultSeeds, maxDetailedScenarios)),
-		Example: a.examples(
+		Example: a.Examples(
 			"sweep --for 45s", "every scenario, for 45 seconds in all",
 			"sweep {scenario} --seeds 1-10000,77777", "",
 			"sweep {scenario} --first", "until something fails",
 			"sweep --for 10m --seed-from $(git rev-parse HEAD)", "fresh seeds for each commit, in CI",
 			"sweep --junit junit.xml --json > sweep.json", "reports for CI and for scripts"),
-		ValidArgsFunction: a.completeScenarios,
+		ValidArgsFunction: a.CompleteScenarios,
 	}
-	ranges := newOption(c, "seeds", "A-B,C", "run these seeds (1 or more)", seedSet)
-	spent := newOption(c, "for", "TIME", "sweep for this long, such as 10m", span)
-	from := newOption(c, "seed-from", "COMMIT", "derive the first seed from this commit hash", commitID)
-	until := newOption(c, "first", "REGEXP", "stop each scenario at its first failure, or the first whose signature or message matches", expression)
-	c.Flags().Lookup(until.name).NoOptDefVal = "." // any
-	sized := newNodes(c)
-	workers := newOption(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
-	share := newOption(c, "part", "K/N", "run the K-th of N parts of the seeds", parsePart)
+	ranges := flags.New(c, "seeds", "A-B,C", "run these seeds (1 or more)", flags.Seeds)
+	spent := flags.New(c, "for", "TIME", "sweep for this long, such as 10m", flags.Duration)
+	from := flags.New(c, "seed-from", "COMMIT", "derive the first seed from this commit hash", flags.CommitID)
+	until := flags.New(c, "first", "REGEXP", "stop each scenario at its first failure, or the first whose signature or message matches", flags.Regexp)
+	c.Flags().Lookup(until.Name).NoOptDefVal = "." // any
+	sized := flags.NewNodes(c)
+	workers := flags.NewWorkers(c)
+	share := flags.New(c, "part", "K/N", "run the K-th of N parts of the seeds", parsePart)
 	output := newOutputFlags(c)
 	coverage := newCodeCoverage(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := exclude(c, "seeds", "for", "both limit the sweep"); err != nil {
+		if err := flags.Exclude(c, "seeds", "for", "both limit the sweep"); err != nil {
 			return err
 		}
-		if err := exclude(c, "seeds", "seed-from", "both choose the seeds"); err != nil {
+		if err := flags.Exclude(c, "seeds", "seed-from", "both choose the seeds"); err != nil {
 			return err
 		}
 		for _, other := range []string{"part", "tally"} {
-			if err := exclude(c, "first", other, "seeds after a failure are ignored, so the results could not be merged"); err != nil {
+			if err := flags.Exclude(c, "first", other, "seeds after a failure are ignored, so the results could not be merged"); err != nil {
 				return err
 			}
 		}
 		if len(args) == 0 && c.Flags().Changed("nodes") {
 			return errors.New("--nodes needs scenario names, since not every scenario supports every cluster size")
 		}
-		list, err := a.registry.Match(sized(args)...)
+		list, err := a.Registry.Match(sized(args)...)
 		switch {
 		case err != nil:
 			return err
@@ -104,24 +108,24 @@ prints the tables for every scenario. Ctrl-C stops a sweep and summarizes the re
 				return fmt.Errorf("%s: %w", one.Name, err)
 			}
 		}
-		s := sweep{app: a, list: list, spent: spent.value, first: 1, until: until.value, workers: runtime.GOMAXPROCS(0)}
+		s := sweep{App: a, list: list, spent: spent.Value, first: 1, until: until.Value, workers: runtime.GOMAXPROCS(0)}
 		switch {
-		case ranges.given:
-			s.seeds = ranges.value
-		case from.given:
-			s.first = firstSeed(from.value)
+		case ranges.Given:
+			s.seeds = ranges.Value
+		case from.Given:
+			s.first = firstSeed(from.Value)
 		}
-		if s.seeds == nil && !spent.given {
+		if s.seeds == nil && !spent.Given {
 			s.seeds = seeds.Ranges{{First: s.first, Last: s.first + defaultSeeds - 1}}
 		}
-		whole := s.describeWhole(share.value.n)
-		if share.given {
-			if err := s.selectPart(share.value); err != nil {
+		whole := s.describeWhole(share.Value.n)
+		if share.Given {
+			if err := s.selectPart(share.Value); err != nil {
 				return err
 			}
 		}
-		if workers.given {
-			s.workers = workers.value
+		if workers.Given {
+			s.workers = workers.Value
 		}
 		if err := output.prepare(&s); err != nil {
 			return err
@@ -147,7 +151,7 @@ func firstSeed(text string) uint64 {
 
 // sweep is one sweep over some scenarios.
 type sweep struct {
-	*app
+	*app.App
 	list    []*harness.Scenario
 	seeds   seeds.Ranges    // nil: as many as there is time for
 	spent   time.Duration   // for all scenarios, if seeds is nil
@@ -159,7 +163,7 @@ type sweep struct {
 	verbose bool // prints tables by scenario, however many there are
 
 	merged      []string // tally files; none if it was run here
-	folder      *folder
+	folder      *findings.Dir
 	parts       []*part // what was swept
 	interrupted bool
 	coverage    *coverageReport // nil without --coverprofile
@@ -186,13 +190,13 @@ type found struct {
 }
 
 func (s *sweep) run() (err error) {
-	if s.folder, err = openFolder(s.dir); err != nil {
+	if s.folder, err = findings.OpenDir(s.dir); err != nil {
 		return err
 	}
-	defer s.folder.close()
-	ctx, stop := interruptContext()
+	defer s.folder.Close()
+	ctx, stop := app.InterruptContext()
 	defer stop()
-	dog := harness.ExitWatchdog(s.stderr)
+	dog := harness.ExitWatchdog(s.Stderr)
 	p := s.startProgress()
 	defer p.stop()
 	budget := timeBudget{total: s.spent, scenarios: len(s.list)}
@@ -264,7 +268,7 @@ func (s *sweep) sweepOne(ctx context.Context, scenario *harness.Scenario, share 
 			}
 			if !r.Expected && r.Err == nil {
 				p.failed.Add(1)
-				s.folder.found(s.app, r)
+				s.folder.Found(s.App, r)
 			}
 		},
 	}
@@ -353,35 +357,35 @@ func (s *sweep) confirm(scenario *harness.Scenario, f harness.Finding) (*found, 
 	again := &found{Finding: f}
 	if f.Expected {
 		r := scenario.RunSeed(s.selectSeed(scenario, f), harness.Options{})
-		again.file = s.newFinding(&r, "")
+		again.file = findings.New(s.App, &r, "")
 		again.complete()
 		return again, nil
 	}
-	kept := s.folder.kept[key{scenario.Name, f.Signature}]
+	kept := s.folder.Kept[findings.Key{Scenario: scenario.Name, Signature: f.Signature}]
 	var err error
-	if again.failure, err = scenario.Confirm(kept.run); err != nil {
+	if again.failure, err = scenario.Confirm(kept.Run); err != nil {
 		return nil, err
 	}
-	again.path, again.trace, again.page = kept.base+".json", kept.base+".trace", kept.base+".html"
-	again.file = s.newFinding(kept.run, kept.base)
+	again.path, again.trace, again.page = kept.Base+".json", kept.Base+".trace", kept.Base+".html"
+	again.file = findings.New(s.App, kept.Run, kept.Base)
 	again.file.Note = again.failure.Note
-	again.file.Commands.Trace = fmt.Sprintf("%s trace %s", s.again, cmdline.Quote(again.trace))
+	again.file.Commands.Trace = fmt.Sprintf("%s trace %s", s.Again, cmdline.Quote(again.trace))
 	again.complete()
-	s.folder.write(again.path, again.file)
-	s.folder.writeFile(again.trace, again.failure.Trace)
+	s.folder.Write(again.path, again.file)
+	s.folder.WriteFile(again.trace, again.failure.Trace)
 	linear, err := scenario.LinearPage(&again.failure.Again, again.failure.Trace)
 	if err != nil {
 		return nil, err
 	}
 	beside, links := report.Linear(again.page, linear)
-	page, err := story.Page(again.failure.Trace, nil, report.About{Commands: again.pageCommands(s.again), Links: links})
+	page, err := story.Page(again.failure.Trace, nil, report.About{Commands: again.pageCommands(s.Again), Links: links})
 	if err != nil {
 		return nil, err
 	}
 	if linear != nil {
-		s.folder.writeFile(beside, linear)
+		s.folder.WriteFile(beside, linear)
 	}
-	s.folder.writeFile(again.page, page)
+	s.folder.WriteFile(again.page, page)
 	return again, nil
 }
 
@@ -416,14 +420,14 @@ func (p *part) unexpected() []*found {
 func (s *sweep) judge() {
 	for _, p := range s.parts {
 		if !p.AsExpected() {
-			s.escalate(exitViolated)
+			s.Escalate(app.ExitViolated)
 		}
 		if p.diverged() {
-			s.escalate(exitNondeterministic)
+			s.Escalate(app.ExitNondeterministic)
 		}
 	}
-	if s.interrupted && s.code == exitExpected {
-		s.code = exitInterrupted
+	if s.interrupted && s.Code == app.ExitExpected {
+		s.Code = app.ExitInterrupted
 	}
 }
 
@@ -431,6 +435,6 @@ func (s *sweep) judge() {
 func (f *found) pageCommands(again string) []report.Command {
 	c := f.file.Commands
 	list := []report.Command{{For: "reproduce with this build", Line: c.Seed}, {For: "reproduce with any build", Line: c.Plan}}
-	list = append(list, explaining(again, "--plan "+cmdline.Quote(f.path), f.file.Plan)...)
-	return append(list, traceCommands(again, f.trace)...)
+	list = append(list, app.ExplainCommands(again, "--plan "+cmdline.Quote(f.path), f.file.Plan)...)
+	return append(list, app.TraceCommands(again, f.trace)...)
 }

@@ -1,4 +1,4 @@
-package cli
+package sweep
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 )
@@ -16,7 +17,7 @@ func TestProgress(t *testing.T) {
 	var out bytes.Buffer
 	of := func(s seeds.Ranges, spent time.Duration) (*sweep, *progress) {
 		out.Reset()
-		one := &sweep{app: &app{stderr: &out}, list: make([]*harness.Scenario, 2), seeds: s, spent: spent}
+		one := &sweep{App: &app.App{Stderr: &out}, list: make([]*harness.Scenario, 2), seeds: s, spent: spent}
 		p := one.startProgress()
 		p.stop()
 		require.Empty(t, out.String(), "a sweep that is over at once says nothing")
@@ -56,11 +57,11 @@ func TestIsTerminal(t *testing.T) {
 	file, err := os.Create(t.TempDir() + "/file")
 	require.NoError(t, err)
 	defer file.Close()
-	require.False(t, isTerminal(file))
-	require.False(t, isTerminal(new(bytes.Buffer)))
+	require.False(t, app.IsTerminal(file))
+	require.False(t, app.IsTerminal(new(bytes.Buffer)))
 	r, w, err := os.Pipe()
 	require.NoError(t, err)
 	defer r.Close()
 	defer w.Close()
-	require.False(t, isTerminal(w))
+	require.False(t, app.IsTerminal(w))
 }

@@ -1,4 +1,4 @@
-package cli
+package sweep
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
@@ -63,7 +64,7 @@ func (s *sweep) printFamilies() {
 		}
 		outcome := "as expected"
 		if failedScenarios > 0 {
-			outcome = "FAILED: " + plural(failedScenarios, "scenario")
+			outcome = "FAILED: " + app.Plural(failedScenarios, "scenario")
 		}
 		t.Add(name, strconv.Itoa(len(parts)), strconv.FormatInt(sum.seeds, 10), strconv.FormatInt(failedSeeds, 10),
 			ratio(shown, demonstrations), short(float64(sum.steps)), sum.virtual.Round(time.Second).String(), outcome)
@@ -73,9 +74,9 @@ func (s *sweep) printFamilies() {
 		addRow(name, parts[name])
 	}
 	addRow("all", s.parts) // which leaves the totals of the whole sweep
-	fmt.Fprint(s.stdout, t.String(), s.describeTime(sum.wall))
+	fmt.Fprint(s.Stdout, t.String(), s.describeTime(sum.wall))
 	if demonstrations > 0 {
-		fmt.Fprintf(s.stdout, "Demonstrations are scenarios that are broken on purpose; %d of %d have shown their bug so far.\n", shown, demonstrations)
+		fmt.Fprintf(s.Stdout, "Demonstrations are scenarios that are broken on purpose; %d of %d have shown their bug so far.\n", shown, demonstrations)
 	}
 }
 
@@ -92,10 +93,10 @@ func (s *sweep) countWarnings() []string {
 	}
 	how := "-v"
 	if len(s.merged) == 1 { // a campaign prints its summary this way, and has no such flag itself
-		how = fmt.Sprintf("%s merge %s -v", s.again, cmdline.Quote(s.merged[0]))
+		how = fmt.Sprintf("%s merge %s -v", s.Again, cmdline.Quote(s.merged[0]))
 	}
 	return []string{fmt.Sprintf("warning: %s not reached, %s below the floor; %s lists them",
-		plural(uncovered, "coverage point"), plural(low, "median"), how)}
+		app.Plural(uncovered, "coverage point"), app.Plural(low, "median"), how)}
 }
 
 // suggestDetails returns arguments that print more tables: of the first scenario that failed, or else of any.

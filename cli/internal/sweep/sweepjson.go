@@ -1,10 +1,11 @@
-package cli
+package sweep
 
 import (
 	"runtime"
 	"runtime/metrics"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 )
@@ -72,7 +73,7 @@ type propertyJSON struct {
 }
 
 type reachedJSON struct {
-	floorJSON
+	FloorJSON
 	Median  int64 `json:"median"`
 	Reached bool  `json:"reached"`
 }
@@ -88,7 +89,7 @@ type findingJSON struct {
 
 func (s *sweep) json() sweepJSON {
 	j := sweepJSON{
-		Workers: s.workers, Cores: runtime.NumCPU(), Expected: s.code == exitExpected || s.code == exitInterrupted,
+		Workers: s.workers, Cores: runtime.NumCPU(), Expected: s.Code == app.ExitExpected || s.Code == app.ExitInterrupted,
 		Interrupted: s.interrupted, Memory: memory(), Goroutines: runtime.NumGoroutine(), Contents: map[string]int64{}, Scenarios: []partJSON{}, Findings: []findingJSON{},
 	}
 	var sum totals
@@ -144,7 +145,13 @@ func (p *part) json() partJSON {
 	}
 	for _, f := range p.Scenario.Floors {
 		median := p.Median(f.Count)
-		j.Floors = append(j.Floors, reachedJSON{floorJSON(f), median, median >= f.Least})
+		j.Floors = append(j.Floors, reachedJSON{FloorJSON(f), median, median >= f.Least})
 	}
 	return j
+}
+
+// FloorJSON is a harness.Floor as JSON.
+type FloorJSON struct {
+	Count string `json:"count"`
+	Least int64  `json:"least"`
 }

@@ -1,4 +1,4 @@
-package cli
+package inspect
 
 import (
 	"cmp"
@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 )
@@ -25,36 +27,36 @@ step: the calls that led to a packet, a sync or a fact, and the calls made while
 
 The run is replayed, and the programs' memory is read from outside, so looking never changes a run.`
 
-func (a *app) stacksCommand() *cobra.Command {
+func stacksCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "stacks RUN [--step K | --at TIME | --of K] [--suspects | --calls] [--node NODE] [--grep REGEXP] [--all] [--out FILE] [--json]",
 		Short: "Show the goroutines of real programs at any step.",
 		Long:  stacksHelp,
-		Example: a.examples(
+		Example: a.Examples(
 			"stacks seedbed.yaml --seed 7", "all goroutines at the end of the run",
 			"stacks seedbed.yaml --seed 7 --at 4.5s --node n1 --grep Mutex", "",
 			"stacks findings/some-finding.json --suspects", "those that may explain a hang",
 			"stacks seedbed.yaml --seed 7 --of 1893", "the code that made a sync or a packet",
 			"stacks seedbed.yaml --seed 7 --calls --grep 'failed to'", "the code that logged a line"),
 	}
-	which := a.newChoice(c)
-	step := newOption(c, "step", "K", "stop after this step (default: the end of the run)", ordinal("step"))
-	at := newOption(c, "at", "TIME", "stop at this virtual time, such as 4.5s", inclusiveTime)
-	of := newOption(c, "of", "K", "show the stacks of the writes, syncs, sends and log lines behind this step", ordinal("step"))
-	calls := newFlag(c, "calls", "show the stacks of all writes, syncs, sends and log lines")
-	suspects := newFlag(c, "suspects", "show only the goroutines that may explain a hang")
-	node := newOption(c, "node", "NODE", "show this node only, such as n1", nodeName)
-	pattern := newOption(c, "grep", "REGEXP", "show only stacks with a matching function, file:line, state or logged text", expression)
-	all := newFlag(c, "all", "include the runtime's own goroutines")
-	asJSON := newSwitch(c, "print JSON: one object")
+	which := a.NewChoice(c)
+	step := flags.New(c, "step", "K", "stop after this step (default: the end of the run)", flags.Ordinal("step"))
+	at := flags.New(c, "at", "TIME", "stop at this virtual time, such as 4.5s", flags.InclusiveTime)
+	of := flags.New(c, "of", "K", "show the stacks of the writes, syncs, sends and log lines behind this step", flags.Ordinal("step"))
+	calls := flags.NewBool(c, "calls", "show the stacks of all writes, syncs, sends and log lines")
+	suspects := flags.NewBool(c, "suspects", "show only the goroutines that may explain a hang")
+	node := flags.New(c, "node", "NODE", "show this node only, such as n1", flags.NodeName)
+	pattern := flags.New(c, "grep", "REGEXP", "show only stacks with a matching function, file:line, state or logged text", flags.Regexp)
+	all := flags.NewBool(c, "all", "include the runtime's own goroutines")
+	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		const oneMoment, atEnd = "both choose a moment", "suspects are ranked at the end of the run"
-		if err := cmp.Or(exclude(c, "step", "at", oneMoment), exclude(c, "step", "of", oneMoment), exclude(c, "at", "of", oneMoment),
-			exclude(c, "suspects", "step", atEnd), exclude(c, "suspects", "at", atEnd), exclude(c, "suspects", "of", atEnd),
-			exclude(c, "suspects", "calls", "one shows goroutines, the other system calls")); err != nil {
+		if err := cmp.Or(flags.Exclude(c, "step", "at", oneMoment), flags.Exclude(c, "step", "of", oneMoment), flags.Exclude(c, "at", "of", oneMoment),
+			flags.Exclude(c, "suspects", "step", atEnd), flags.Exclude(c, "suspects", "at", atEnd), flags.Exclude(c, "suspects", "of", atEnd),
+			flags.Exclude(c, "suspects", "calls", "one shows goroutines, the other system calls")); err != nil {
 			return err
 		}
-		in, err := which.open(args, preferTrace)
+		in, err := which.Open(args, app.PreferTrace)
 		if err != nil {
 			return err
 		}
@@ -62,30 +64,30 @@ func (a *app) stacksCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		q := stackQuery{input: in, node: node.value, pattern: pattern.value, all: all.value, asJSON: asJSON.value}
-		q.limit = stacks.Limit{Step: step.value, At: at.value}
-		if !step.given && !at.given {
+		q := stackQuery{Input: in, node: node.Value, pattern: pattern.Value, all: all.Value, asJSON: asJSON.Value}
+		q.limit = stacks.Limit{Step: step.Value, At: at.Value}
+		if !step.Given && !at.Given {
 			q.limit.Step = stop
 		}
 		if err := q.checkPrograms(); err != nil {
 			return err
 		}
 		switch {
-		case of.given:
-			return q.showCallsOf(of.value)
-		case calls.value:
+		case of.Given:
+			return q.showCallsOf(of.Value)
+		case calls.Value:
 			return q.showCalls()
-		case suspects.value:
+		case suspects.Value:
 			return q.showSuspects()
 		}
 		return q.showGoroutines()
 	}
-	return a.withOut(c)
+	return a.WithOut(c)
 }
 
 // stackQuery is one invocation of the stacks command.
 type stackQuery struct {
-	input
+	app.Input
 	limit       stacks.Limit
 	node        string         // empty for all
 	pattern     *regexp.Regexp // nil for all
@@ -112,7 +114,7 @@ func (q *stackQuery) checkLimit(shot *stacks.Snapshot) error {
 	switch {
 	case q.limit.Step > shot.Step:
 		return fmt.Errorf("--step: the run ends with step %d; choose an earlier step, or omit the flag", shot.Step)
-	case q.limit.At.Sub(shot.At) >= time.Millisecond: // see inclusiveTime
+	case q.limit.At.Sub(shot.At) >= time.Millisecond: // see InclusiveTime
 		return fmt.Errorf("--at: the run ends at %s; choose an earlier time, or omit the flag", shot.At)
 	}
 	return nil
@@ -129,12 +131,12 @@ type stacksJSON struct {
 	Scenario string `json:"scenario"`
 	Seed     uint64 `json:"seed,string"`
 	*stacks.Moment
-	Programs []programJSON    `json:"programs,omitzero"`
+	Programs []ProgramJSON    `json:"programs,omitzero"`
 	Suspects []stacks.Suspect `json:"suspects,omitzero"`
 	Calls    []callJSON       `json:"calls,omitzero"`
 }
 
-type programJSON struct {
+type ProgramJSON struct {
 	Node       string         `json:"node"`
 	Ended      bool           `json:"ended,omitempty"`
 	Seen       stacks.Moment  `json:"seen"`
@@ -159,12 +161,12 @@ func (q *stackQuery) showGoroutines() error {
 	return q.printStacks(stacksJSON{Moment: &shot.Moment, Programs: programs}, texts)
 }
 
-func (q *stackQuery) selectGoroutines(shot *stacks.Snapshot) (programs []programJSON, texts []string) {
-	programs = []programJSON{}
+func (q *stackQuery) selectGoroutines(shot *stacks.Snapshot) (programs []ProgramJSON, texts []string) {
+	programs = []ProgramJSON{}
 	for _, p := range shot.Programs {
 		if q.wantsNode(p.Name) {
 			groups := slices.DeleteFunc(p.Groups(), func(g stacks.Group) bool { return !q.wantsGroup(&g) })
-			programs = append(programs, programJSON{p.Name, p.Ended, p.Seen, len(p.Goroutines), groups})
+			programs = append(programs, ProgramJSON{p.Name, p.Ended, p.Seen, len(p.Goroutines), groups})
 			texts = append(texts, stacks.FormatProgram(&p, groups))
 		}
 	}
@@ -226,21 +228,21 @@ func (q *stackQuery) printCalls(until *stacks.Moment, calls []callJSON) error {
 
 func (q *stackQuery) printStacks(j stacksJSON, texts []string) error {
 	if j.Scenario, j.Seed = q.Scenario.Name, q.Plan.Seed; q.asJSON {
-		return q.printJSON(j)
+		return q.PrintJSON(j)
 	}
-	if fmt.Fprintf(q.stdout, "%s seed=%d", j.Scenario, j.Seed); j.Moment != nil {
-		fmt.Fprintf(q.stdout, " step=%d at=%s", j.Step, j.At)
+	if fmt.Fprintf(q.Stdout, "%s seed=%d", j.Scenario, j.Seed); j.Moment != nil {
+		fmt.Fprintf(q.Stdout, " step=%d at=%s", j.Step, j.At)
 	}
 	if len(texts) == 0 {
 		texts = []string{"no such stacks\n"}
 	}
-	_, err := fmt.Fprint(q.stdout, "\n\n", strings.Join(texts, "\n"))
+	_, err := fmt.Fprint(q.Stdout, "\n\n", strings.Join(texts, "\n"))
 	return err
 }
 
-// captureGoroutines returns the goroutines of all programs after a step, or at the end for 0, for JSON and as text.
-func captureGoroutines(in input, step uint64) (programs []programJSON, texts []string, err error) {
-	q := stackQuery{input: in}
+// CaptureGoroutines returns the goroutines of all programs after a step, or at the end for 0, for JSON and as text.
+func CaptureGoroutines(in app.Input, step uint64) (programs []ProgramJSON, texts []string, err error) {
+	q := stackQuery{Input: in}
 	if err := q.checkPrograms(); err != nil {
 		return nil, nil, err
 	}

@@ -1,4 +1,4 @@
-package cli
+package inspect
 
 import (
 	"bufio"
@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -42,7 +43,7 @@ type connectionJSON struct {
 }
 
 // listMessages prints the messages that were under way between two steps. Unless node is nil, it must be their sender or receiver.
-func (a *app) listMessages(t *trace.Reader, first, last uint64, node *sim.NodeID, asJSON bool) error {
+func listMessages(a *app.App, t *trace.Reader, first, last uint64, node *sim.NodeID, asJSON bool) error {
 	traffic, err := wire.Read(t)
 	if err != nil {
 		return err
@@ -56,9 +57,9 @@ func (a *app) listMessages(t *trace.Reader, first, last uint64, node *sim.NodeID
 	})
 	h := t.Header()
 	if asJSON {
-		return a.printMessagesJSON(&h, messages)
+		return printMessagesJSON(a, &h, messages)
 	}
-	out := bufio.NewWriter(a.stdout)
+	out := bufio.NewWriter(a.Stdout)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "step\tsent\ttook\tfrom\tto\tconn\tmessage")
 	for _, m := range messages {
@@ -77,8 +78,8 @@ func (a *app) listMessages(t *trace.Reader, first, last uint64, node *sim.NodeID
 	return out.Flush()
 }
 
-func (a *app) printMessagesJSON(h *trace.Header, messages []*wire.Message) error {
-	out := bufio.NewWriter(a.stdout)
+func printMessagesJSON(a *app.App, h *trace.Header, messages []*wire.Message) error {
+	out := bufio.NewWriter(a.Stdout)
 	lines := json.NewEncoder(out)
 	lines.SetEscapeHTML(false)
 	for _, m := range messages {

@@ -1,4 +1,5 @@
-package cli
+// Package flags defines typed flags and their parsers, whose errors say what would be right. It knows no command.
+package flags
 
 import (
 	"errors"
@@ -19,83 +20,83 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// option is a flag whose errors say what would be right.
-type option[T any] struct {
-	name  string
+// Option is a flag whose errors say what would be right.
+type Option[T any] struct {
+	Name  string
 	kind  string // of the value, for the help
 	parse func(text string) (T, error)
-	text  string // as given
-	value T
-	given bool
+	Text  string // as given
+	Value T
+	Given bool
 }
 
-// newOption adds a flag to a command.
-func newOption[T any](c *cobra.Command, name, kind, usage string, parse func(string) (T, error)) *option[T] {
-	o := &option[T]{name: name, kind: kind, parse: parse}
+// New adds a flag to a command.
+func New[T any](c *cobra.Command, name, kind, usage string, parse func(string) (T, error)) *Option[T] {
+	o := &Option[T]{Name: name, kind: kind, parse: parse}
 	c.Flags().Var(o, name, usage)
 	return o
 }
 
-// newSwitch adds --json to a command.
-func newSwitch(c *cobra.Command, usage string) *option[bool] { return newFlag(c, "json", usage) }
+// NewJSON adds --json to a command.
+func NewJSON(c *cobra.Command, usage string) *Option[bool] { return NewBool(c, "json", usage) }
 
-// newFlag adds a flag that is true where it stands without a value.
-func newFlag(c *cobra.Command, name, usage string) *option[bool] {
-	o := newOption(c, name, "bool", usage, func(text string) (bool, error) {
+// NewBool adds a flag that is true where it stands without a value.
+func NewBool(c *cobra.Command, name, usage string) *Option[bool] {
+	o := New(c, name, "bool", usage, func(text string) (bool, error) {
 		if text != "true" && text != "false" {
 			return false, fmt.Errorf("%q is neither true nor false; omit the value", text)
 		}
 		return text == "true", nil
 	})
-	c.Flags().Lookup(o.name).NoOptDefVal = "true"
+	c.Flags().Lookup(o.Name).NoOptDefVal = "true"
 	return o
 }
 
-// alias adds another spelling of the flag. The option's name becomes the spelling that was typed, for error messages.
-func (o *option[T]) alias(c *cobra.Command, name string) *option[T] {
-	c.Flags().Func(name, fmt.Sprintf("the same as --%s `%s`", o.name, o.kind), func(text string) error {
-		if o.given && o.name != name {
-			return &cmdline.FlagError{Err: fmt.Errorf("--%s and --%s are the same flag; give one", o.name, name)}
+// Alias adds another spelling of the flag. The option's name becomes the spelling that was typed, for error messages.
+func (o *Option[T]) Alias(c *cobra.Command, name string) *Option[T] {
+	c.Flags().Func(name, fmt.Sprintf("the same as --%s `%s`", o.Name, o.kind), func(text string) error {
+		if o.Given && o.Name != name {
+			return &cmdline.FlagError{Err: fmt.Errorf("--%s and --%s are the same flag; give one", o.Name, name)}
 		}
-		o.name = name
+		o.Name = name
 		return o.Set(text)
 	})
 	return o
 }
 
-// pointer returns the value, or nil if the flag was not given.
-func (o *option[T]) pointer() *T {
-	if !o.given {
+// Pointer returns the value, or nil if the flag was not given.
+func (o *Option[T]) Pointer() *T {
+	if !o.Given {
 		return nil
 	}
-	return &o.value
+	return &o.Value
 }
 
 // Set implements pflag.Value, as do the methods below.
-func (o *option[T]) Set(text string) (err error) {
-	if o.given {
-		return &cmdline.FlagError{Err: fmt.Errorf("--%s is given twice", o.name)}
+func (o *Option[T]) Set(text string) (err error) {
+	if o.Given {
+		return &cmdline.FlagError{Err: fmt.Errorf("--%s is given twice", o.Name)}
 	}
-	if o.value, err = o.parse(text); err != nil {
-		return &cmdline.FlagError{Err: fmt.Errorf("--%s: %w", o.name, err)}
+	if o.Value, err = o.parse(text); err != nil {
+		return &cmdline.FlagError{Err: fmt.Errorf("--%s: %w", o.Name, err)}
 	}
-	o.text, o.given = text, true
+	o.Text, o.Given = text, true
 	return nil
 }
 
-func (o *option[T]) String() string { return o.text }
-func (o *option[T]) Type() string   { return o.kind }
+func (o *Option[T]) String() string { return o.Text }
+func (o *Option[T]) Type() string   { return o.kind }
 
-// exclude refuses flags that contradict each other.
-func exclude(c *cobra.Command, one, other, why string) error {
+// Exclude refuses flags that contradict each other.
+func Exclude(c *cobra.Command, one, other, why string) error {
 	if c.Flags().Changed(one) && c.Flags().Changed(other) {
 		return fmt.Errorf("--%s and --%s cannot be combined: %s", one, other, why)
 	}
 	return nil
 }
 
-// named reads the name of one of a list; the error says what there are.
-func named[T any](what string, list []T, name func(T) string) func(text string) (T, error) {
+// Named reads the name of one of a list; the error says what there are.
+func Named[T any](what string, list []T, name func(T) string) func(text string) (T, error) {
 	return func(text string) (none T, err error) {
 		for _, one := range list {
 			if name(one) == text {
@@ -106,18 +107,18 @@ func named[T any](what string, list []T, name func(T) string) func(text string) 
 	}
 }
 
-// newNodes adds --nodes and --against to a command that draws plans. sized puts what they say behind the names of scenarios.
-func newNodes(c *cobra.Command) (sized func(names []string) []string) {
-	o := newOption(c, "nodes", "N", "use a cluster of N nodes for every seed; the same as NAME@N", number(1, nemesis.MaxNodes))
-	against := newOption(c, "against", "REV", "upgrade a cluster spec's programs from this git revision to the working tree", revision)
+// NewNodes adds --nodes and --against to a command that draws plans. sized puts what they say behind the names of scenarios.
+func NewNodes(c *cobra.Command) (sized func(names []string) []string) {
+	o := New(c, "nodes", "N", "use a cluster of N nodes for every seed; the same as NAME@N", Number(1, nemesis.MaxNodes))
+	against := New(c, "against", "REV", "upgrade a cluster spec's programs from this git revision to the working tree", revision)
 	return func(names []string) []string {
 		list := slices.Clone(names)
 		for i := range list {
-			if against.given {
-				list[i] += "@against=" + against.value
+			if against.Given {
+				list[i] += "@against=" + against.Value
 			}
-			if o.given {
-				list[i] += "@" + o.text
+			if o.Given {
+				list[i] += "@" + o.Text
 			}
 		}
 		return list
@@ -132,8 +133,8 @@ func revision(text string) (string, error) {
 	return strings.ReplaceAll(text, "@", "%40"), nil
 }
 
-// seedSet reads seeds. Of the error it keeps what was wrong, since which text was is plain here.
-func seedSet(text string) (seeds.Ranges, error) {
+// Seeds reads seeds. Of the error it keeps what was wrong, since which text was is plain here.
+func Seeds(text string) (seeds.Ranges, error) {
 	rs, err := seeds.Parse(text)
 	if err != nil {
 		return nil, errors.Unwrap(err)
@@ -141,7 +142,8 @@ func seedSet(text string) (seeds.Ranges, error) {
 	return rs, nil
 }
 
-func oneSeed(text string) (uint64, error) {
+// Seed parses a single seed.
+func Seed(text string) (uint64, error) {
 	rs, err := seeds.Parse(text)
 	switch {
 	case err != nil:
@@ -152,8 +154,8 @@ func oneSeed(text string) (uint64, error) {
 	return rs[0].First, nil
 }
 
-// ordinal parses the number of a step or a record, which count from 1.
-func ordinal(noun string) func(text string) (uint64, error) {
+// Ordinal parses the number of a step or a record, which count from 1.
+func Ordinal(noun string) func(text string) (uint64, error) {
 	return func(text string) (uint64, error) {
 		n, err := strconv.ParseUint(text, 10, 64)
 		if err != nil || n == 0 {
@@ -161,6 +163,11 @@ func ordinal(noun string) func(text string) (uint64, error) {
 		}
 		return n, nil
 	}
+}
+
+// NewWorkers adds --workers to a command. Its value is 0 by default.
+func NewWorkers(c *cobra.Command) *Option[int] {
+	return New(c, "workers", "N", "the number of parallel runs (default: one per core)", workerCount)
 }
 
 func workerCount(text string) (int, error) {
@@ -174,7 +181,8 @@ func workerCount(text string) (int, error) {
 // maxWorkers is more than any machine has cores: a larger number is a slip.
 const maxWorkers = 4096
 
-func span(text string) (time.Duration, error) {
+// Duration parses a positive duration.
+func Duration(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d <= 0 {
 		return 0, fmt.Errorf("%q is not a positive duration; use a number with a unit, such as 90s or 10m", text)
@@ -182,7 +190,8 @@ func span(text string) (time.Duration, error) {
 	return d, nil
 }
 
-func path(text string) (string, error) {
+// Path rejects an empty path.
+func Path(text string) (string, error) {
 	if text == "" {
 		return "", errors.New("the path is empty")
 	}
@@ -192,14 +201,16 @@ func path(text string) (string, error) {
 // A name such as HEAD would give each commit the same seeds.
 var commit = regexp.MustCompile(`^[0-9a-fA-F]{4,64}$`)
 
-func commitID(text string) (string, error) {
+// CommitID parses the hash of a git commit.
+func CommitID(text string) (string, error) {
 	if !commit.MatchString(text) {
 		return "", fmt.Errorf("%q is not a commit hash; use 4 to 64 hexadecimal digits, such as $(git rev-parse HEAD)", text)
 	}
 	return text, nil
 }
 
-func expression(text string) (*regexp.Regexp, error) {
+// Regexp parses a regular expression.
+func Regexp(text string) (*regexp.Regexp, error) {
 	re, err := regexp.Compile(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w; use a regular expression, such as linearizable", err)
@@ -207,8 +218,8 @@ func expression(text string) (*regexp.Regexp, error) {
 	return re, nil
 }
 
-// nodeName is a node as traces show it: "n3", "c1", or "-" for the world.
-func nodeName(text string) (string, error) {
+// NodeName is a node as traces show it: "n3", "c1", or "-" for the world.
+func NodeName(text string) (string, error) {
 	if text == "" {
 		return "", errors.New(`the node name is empty; use a name from the trace, such as n1, or "-" for the simulator`)
 	}
@@ -218,8 +229,8 @@ func nodeName(text string) (string, error) {
 	return text, nil
 }
 
-// virtualTime parses a time since the start of a run.
-func virtualTime(text string) (clock.Time, error) {
+// VirtualTime parses a time since the start of a run.
+func VirtualTime(text string) (clock.Time, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 {
 		return 0, fmt.Errorf("%q is not a virtual time; use a number with a unit, such as 12.5s", text)
@@ -227,18 +238,18 @@ func virtualTime(text string) (clock.Time, error) {
 	return clock.Time(d), nil
 }
 
-// inclusiveTime is virtualTime for the end of a range. Times are printed in whole milliseconds, so such a time stands for the
+// InclusiveTime is VirtualTime for the end of a range. Times are printed in whole milliseconds, so such a time stands for the
 // whole millisecond.
-func inclusiveTime(text string) (clock.Time, error) {
-	t, err := virtualTime(text)
+func InclusiveTime(text string) (clock.Time, error) {
+	t, err := VirtualTime(text)
 	if end := t.Add(time.Millisecond - 1); time.Duration(t)%time.Millisecond == 0 && end > t {
 		return end, err
 	}
 	return t, err
 }
 
-// number reads one from least to most.
-func number(least, most int) func(text string) (int, error) {
+// Number reads one from least to most.
+func Number(least, most int) func(text string) (int, error) {
 	return func(text string) (int, error) {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < least || n > most {

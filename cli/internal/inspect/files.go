@@ -1,4 +1,4 @@
-package cli
+package inspect
 
 import (
 	"cmp"
@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
@@ -16,7 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 )
 
-func (a *app) filesCommand() *cobra.Command {
+func filesCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "files RUN [--node NODE] [--step K | --at T] [--durable] [--out DIR | --history PATH] [--json]",
 		Short: "List or extract the disk of a node at any step.",
@@ -28,19 +30,19 @@ unsynced. A trace must come from the same programs, since the contents are compu
 It never overwrites anything, and rewrites symbolic links so that they stay inside the directory.
 
 --history lists the operations on one file or directory of a real program, and what crashes lost of them.`,
-		Example: a.examples(
+		Example: a.Examples(
 			"files seedbed.yaml --seed 7", "list all disks at the end of the run",
 			"files 7.trace --node n1 --at 12.5s --durable", "what n1 had synced by then",
 			"files 7.trace --node n1 --step 1893 --out n1", "copy its disk into the new directory n1",
 			"files 7.trace --node n1 --history data/index", "the writes, syncs, renames and losses of a file"),
 	}
-	q := a.newStateQuery(c, "files")
-	node := newOption(c, "node", "NODE", "the disk of this node only", nodeName)
-	durable := newFlag(c, "durable", "only what is certain to survive a crash")
-	history := newOption(c, "history", "PATH", "list the operations on this file or directory", path)
-	q.asJSON = newSwitch(c, "print JSON: one object, or with --history one per line")
+	q := newStateQuery(a, c, "files")
+	node := flags.New(c, "node", "NODE", "the disk of this node only", flags.NodeName)
+	durable := flags.NewBool(c, "durable", "only what is certain to survive a crash")
+	history := flags.New(c, "history", "PATH", "list the operations on this file or directory", flags.Path)
+	q.asJSON = flags.NewJSON(c, "print JSON: one object, or with --history one per line")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := exclude(c, history.name, durable.name, "a history has all operations"); err != nil {
+		if err := flags.Exclude(c, history.Name, durable.Name, "a history has all operations"); err != nil {
 			return err
 		}
 		if err := q.open(c, args); err != nil {
@@ -51,23 +53,23 @@ It never overwrites anything, and rewrites symbolic links so that they stay insi
 			return err
 		}
 		servers = servers[:q.Plan.Nodes]
-		if node.given {
-			if err := checkNodeName("server", node.value, servers); err != nil {
+		if node.Given {
+			if err := checkNodeName("server", node.Value, servers); err != nil {
 				return err
 			}
-			servers = []string{node.value}
+			servers = []string{node.Value}
 		}
-		if history.given {
-			return q.printHistory(servers, history.value)
+		if history.Given {
+			return q.printHistory(servers, history.Value)
 		}
-		j := disksJSON{Scenario: q.Plan.Scenario, Seed: q.Plan.Seed, Durable: durable.value, Extracted: q.out.value}
-		if j.Disks, j.Moment, err = q.Disks(q.limit(), durable.value); err != nil {
+		j := disksJSON{Scenario: q.Plan.Scenario, Seed: q.Plan.Seed, Durable: durable.Value, Extracted: q.out.Value}
+		if j.Disks, j.Moment, err = q.Disks(q.limit(), durable.Value); err != nil {
 			return err
 		}
 		j.Disks = slices.DeleteFunc(j.Disks, func(d replay.Disk) bool { return !slices.Contains(servers, d.Node) })
-		if q.out.given {
-			if j.Warnings, err = extractDisks(j.Disks, q.out.value, !node.given); err != nil {
-				return fmt.Errorf("--%s: %w", q.out.name, err)
+		if q.out.Given {
+			if j.Warnings, err = extractDisks(j.Disks, q.out.Value, !node.Given); err != nil {
+				return fmt.Errorf("--%s: %w", q.out.Name, err)
 			}
 		}
 		return q.printDisks(&j)
@@ -77,38 +79,38 @@ It never overwrites anything, and rewrites symbolic links so that they stay insi
 
 // stateQuery is one invocation of files or objects, with the flags that they share.
 type stateQuery struct {
-	input  // set by open
-	which  *choice
-	step   *option[uint64]
-	at     *option[clock.Time]
-	out    *option[string]
-	asJSON *option[bool]
+	app.Input // set by open
+	which     *app.Choice
+	step      *flags.Option[uint64]
+	at        *flags.Option[clock.Time]
+	out       *flags.Option[string]
+	asJSON    *flags.Option[bool]
 }
 
-func (a *app) newStateQuery(c *cobra.Command, contents string) *stateQuery {
+func newStateQuery(a *app.App, c *cobra.Command, contents string) *stateQuery {
 	return &stateQuery{
-		which: a.newChoice(c),
-		step:  newOption(c, "step", "K", "after this step and its handler's other effects", ordinal("step")),
-		at:    newOption(c, "at", "T", "at this virtual time, such as 12.5s", inclusiveTime),
-		out:   newOption(c, "out", "DIR", "copy the "+contents+" into this directory, which must not exist", path).alias(c, "extract"),
+		which: a.NewChoice(c),
+		step:  flags.New(c, "step", "K", "after this step and its handler's other effects", flags.Ordinal("step")),
+		at:    flags.New(c, "at", "T", "at this virtual time, such as 12.5s", flags.InclusiveTime),
+		out:   flags.New(c, "out", "DIR", "copy the "+contents+" into this directory, which must not exist", flags.Path).Alias(c, "extract"),
 	}
 }
 
 // open checks the flags before it spends time on the run.
 func (q *stateQuery) open(c *cobra.Command, args []string) error {
-	err := cmp.Or(exclude(c, "step", "at", "each names a moment"), exclude(c, "history", q.out.name, "a history has no contents"))
+	err := cmp.Or(flags.Exclude(c, "step", "at", "each names a moment"), flags.Exclude(c, "history", q.out.Name, "a history has no contents"))
 	if err != nil {
 		return err
 	}
-	if err := replay.CheckTarget(q.out.value); q.out.given && err != nil {
-		return fmt.Errorf("--%s: %w", q.out.name, err)
+	if err := replay.CheckTarget(q.out.Value); q.out.Given && err != nil {
+		return fmt.Errorf("--%s: %w", q.out.Name, err)
 	}
-	q.input, err = q.which.open(args, preferTrace)
+	q.Input, err = q.which.Open(args, app.PreferTrace)
 	return err
 }
 
 func (q *stateQuery) limit() replay.Limit {
-	return replay.Limit{Step: q.step.value, At: q.at.pointer()}
+	return replay.Limit{Step: q.step.Value, At: q.at.Pointer()}
 }
 
 type disksJSON struct {
@@ -135,14 +137,14 @@ func extractDisks(disks []replay.Disk, dir string, byNode bool) (warnings []stri
 }
 
 func (q *stateQuery) printDisks(j *disksJSON) error {
-	if q.asJSON.value {
-		return q.printJSON(j)
+	if q.asJSON.Value {
+		return q.PrintJSON(j)
 	}
 	state := "as the programs see them"
 	if j.Durable {
 		state = "durable data only"
 	}
-	fmt.Fprintf(q.stdout, "%s seed=%d  files after step %d at %s, %s\n", j.Scenario, j.Seed, j.Step, j.At, state)
+	fmt.Fprintf(q.Stdout, "%s seed=%d  files after step %d at %s, %s\n", j.Scenario, j.Seed, j.Step, j.At, state)
 	t := cmdline.Table{Right: 1}
 	for _, disk := range j.Disks {
 		if len(disk.Files) == 0 {
@@ -167,11 +169,11 @@ func (q *stateQuery) printDisks(j *disksJSON) error {
 // printListing prints a table, with the directory into which its entries were extracted, if any.
 func (q *stateQuery) printListing(t *cmdline.Table, extracted string, warnings []string) error {
 	for _, warning := range warnings {
-		q.warnf("%s", warning)
+		q.Warnf("%s", warning)
 	}
-	err := t.Write(q.stdout)
+	err := t.Write(q.Stdout)
 	if extracted != "" {
-		fmt.Fprintf(q.stdout, "extracted into %s\n", extracted)
+		fmt.Fprintf(q.Stdout, "extracted into %s\n", extracted)
 	}
 	return err
 }
@@ -179,7 +181,7 @@ func (q *stateQuery) printListing(t *cmdline.Table, extracted string, warnings [
 func (q *stateQuery) printHistory(servers []string, path string) error {
 	var log []runlog.Entry
 	if err := q.Events(func(e runlog.Entry) {
-		inTime := (!q.step.given || e.Step <= q.step.value) && (!q.at.given || e.At <= q.at.value)
+		inTime := (!q.step.Given || e.Step <= q.step.Value) && (!q.at.Given || e.At <= q.at.Value)
 		if inTime && (e.Kind == runlog.Disk || e.Kind == runlog.Crash) && slices.Contains(servers, e.Node) {
 			log = append(log, e)
 		}
@@ -193,7 +195,7 @@ func (q *stateQuery) printHistory(servers []string, path string) error {
 	if len(history) == 0 {
 		return fmt.Errorf("--history: no program changed or synced %s; give a path from the root, as the files command lists it", logline.Clean(path))
 	}
-	p := newLogPrinter(q.stdout, servers, q.asJSON.value)
+	p := newLogPrinter(q.Stdout, servers, q.asJSON.Value)
 	defer p.flush()
 	for _, e := range history {
 		p.print(e)

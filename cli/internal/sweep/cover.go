@@ -1,4 +1,4 @@
-package cli
+package sweep
 
 import (
 	"cmp"
@@ -15,6 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
@@ -24,8 +26,8 @@ import (
 // codeCoverage is sweep --coverprofile. Counters change a real program's schedule, so the sweep itself runs without them, and
 // its seeds are then repeated on instrumented builds. Verdicts and findings thus never depend on the flag.
 type codeCoverage struct {
-	file     *option[string]
-	packages *option[codecover.Patterns]
+	file     *flags.Option[string]
+	packages *flags.Option[codecover.Patterns]
 
 	profile  codecover.Profile
 	programs map[*harness.Scenario]*harness.Scenario // instrumented copies
@@ -40,37 +42,37 @@ type coverageReport struct {
 
 func newCodeCoverage(c *cobra.Command) *codeCoverage {
 	return &codeCoverage{
-		file:     newOption(c, "coverprofile", "FILE", "write a code coverage profile, for go tool cover", path),
-		packages: newOption(c, "coverpkg", "PATTERNS", "measure these packages (default: the program's module, or the models)", codecover.ParsePatterns),
+		file:     flags.New(c, "coverprofile", "FILE", "write a code coverage profile, for go tool cover", flags.Path),
+		packages: flags.New(c, "coverpkg", "PATTERNS", "measure these packages (default: the program's module, or the models)", codecover.ParsePatterns),
 		profile:  codecover.Profile{},
 		programs: map[*harness.Scenario]*harness.Scenario{},
 	}
 }
 
 // prepare makes the instrumented builds, so that a mistake is reported before time is spent on seeds.
-func (c *codeCoverage) prepare(s *sweep, otherOutputs ...*option[string]) error {
-	if !c.file.given {
-		if c.packages.given {
+func (c *codeCoverage) prepare(s *sweep, otherOutputs ...*flags.Option[string]) error {
+	if !c.file.Given {
+		if c.packages.Given {
 			return errors.New("--coverpkg selects the packages of a profile; add --coverprofile FILE")
 		}
 		return nil
 	}
 	for _, other := range otherOutputs {
-		if other.given && filepath.Clean(other.value) == filepath.Clean(c.file.value) {
-			return fmt.Errorf("--coverprofile and --%s both name %s; use two files", other.name, other.value)
+		if other.Given && filepath.Clean(other.Value) == filepath.Clean(c.file.Value) {
+			return fmt.Errorf("--coverprofile and --%s both name %s; use two files", other.Name, other.Value)
 		}
 	}
-	if filepath.Ext(c.file.value) == ".yaml" || filepath.Ext(c.file.value) == ".yml" { // the flag's value was forgotten
-		return fmt.Errorf("--coverprofile: %s is the name of a cluster spec; name the file to write, such as cover.out", c.file.value)
+	if filepath.Ext(c.file.Value) == ".yaml" || filepath.Ext(c.file.Value) == ".yml" { // the flag's value was forgotten
+		return fmt.Errorf("--coverprofile: %s is the name of a cluster spec; name the file to write, such as cover.out", c.file.Value)
 	}
-	if err := writable("coverprofile", c.file.value, "", ""); err != nil {
+	if err := app.CheckWritable("coverprofile", c.file.Value, "", ""); err != nil {
 		return err
 	}
-	ctx, stop := interruptContext()
+	ctx, stop := app.InterruptContext()
 	defer stop()
 	err := c.instrument(ctx, s.list)
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(c.file.value), 0o777)
+		err = os.MkdirAll(filepath.Dir(c.file.Value), 0o777)
 	}
 	if err != nil {
 		return fmt.Errorf("--coverprofile: %w", err)
@@ -79,7 +81,7 @@ func (c *codeCoverage) prepare(s *sweep, otherOutputs ...*option[string]) error 
 }
 
 func (c *codeCoverage) instrument(ctx context.Context, list []*harness.Scenario) (err error) {
-	counters := codecover.NewCounters(c.packages.value, c.profile)
+	counters := codecover.NewCounters(c.packages.Value, c.profile)
 	for _, scenario := range list {
 		if scenario.Instrument != nil {
 			instrumented := *scenario
@@ -90,10 +92,10 @@ func (c *codeCoverage) instrument(ctx context.Context, list []*harness.Scenario)
 		}
 	}
 	if slices.ContainsFunc(list, func(s *harness.Scenario) bool { return s.Instrument == nil }) {
-		c.models, err = codecover.BuildTwin(ctx, c.packages.value)
+		c.models, err = codecover.BuildTwin(ctx, c.packages.Value)
 		return err
 	}
-	if err = c.packages.value.CheckMatched(); err == nil && len(c.profile) == 0 {
+	if err = c.packages.Value.CheckMatched(); err == nil && len(c.profile) == 0 {
 		return errors.New("no program is built from the working tree; name a main package in the spec")
 	}
 	return err
@@ -107,19 +109,19 @@ func (c *codeCoverage) close() {
 
 // measure repeats the seeds of a finished sweep, writes the profile, and adds its summary to the sweep.
 func (c *codeCoverage) measure(s *sweep) error {
-	if !c.file.given {
+	if !c.file.Given {
 		return nil
 	}
-	ctx, stop := interruptContext()
+	ctx, stop := app.InterruptContext()
 	defer stop()
 	var err error
 	if !s.interrupted {
-		fmt.Fprintln(s.stderr, "repeating the seeds with coverage counters")
+		fmt.Fprintln(s.Stderr, "repeating the seeds with coverage counters")
 		err = c.repeatSeeds(ctx, s)
 	}
 	if s.interrupted || ctx.Err() != nil {
-		fmt.Fprintf(s.stderr, "interrupted: %s is not written\n", c.file.value)
-		s.code = cmp.Or(s.code, exitInterrupted)
+		fmt.Fprintf(s.Stderr, "interrupted: %s is not written\n", c.file.Value)
+		s.Code = cmp.Or(s.Code, app.ExitInterrupted)
 		return nil
 	}
 	var summary *codecover.Summary
@@ -129,10 +131,10 @@ func (c *codeCoverage) measure(s *sweep) error {
 	if err != nil {
 		return fmt.Errorf("--coverprofile: %w", err)
 	}
-	if err := writeFile("coverprofile", c.file.value, c.profile.Write); err != nil {
+	if err := app.WriteFile("coverprofile", c.file.Value, c.profile.Write); err != nil {
 		return err
 	}
-	s.coverage = &coverageReport{c.file.value, summary}
+	s.coverage = &coverageReport{c.file.Value, summary}
 	return nil
 }
 
@@ -158,7 +160,7 @@ func (c *codeCoverage) repeatSeeds(ctx context.Context, s *sweep) error {
 func (c *codeCoverage) repeatPrograms(ctx context.Context, s *sweep, p *part, counted seeds.Ranges) error {
 	next, stop := iter.Pull(counted.All())
 	defer stop()
-	options := harness.SweepOptions{Seeds: next, Workers: s.workers, Watchdog: harness.ExitWatchdog(s.stderr)}
+	options := harness.SweepOptions{Seeds: next, Workers: s.workers, Watchdog: harness.ExitWatchdog(s.Stderr)}
 	return c.programs[p.Scenario].Sweep(ctx, options).Err
 }
 
@@ -170,7 +172,7 @@ func (c *codeCoverage) repeatModel(ctx context.Context, s *sweep, p *part, count
 		return cmp.Or(failure, err)
 	}
 	if again.Steps != p.Steps {
-		return fmt.Errorf("%s runs differently when it is built from the source in this directory; rebuild %s", p.Scenario.Name, s.name)
+		return fmt.Errorf("%s runs differently when it is built from the source in this directory; rebuild %s", p.Scenario.Name, s.Name)
 	}
 	return nil
 }
@@ -181,15 +183,15 @@ func (s *sweep) printCodeCoverage() {
 	if r == nil {
 		return
 	}
-	fmt.Fprintf(s.stdout, "\ncode coverage: %.1f%% of %s; view it with: go tool cover -html=%s\n",
-		100*float64(r.Reached)/float64(max(r.Statements, 1)), plural(r.Statements, "statement"), cmdline.Quote(r.File))
+	fmt.Fprintf(s.Stdout, "\ncode coverage: %.1f%% of %s; view it with: go tool cover -html=%s\n",
+		100*float64(r.Reached)/float64(max(r.Statements, 1)), app.Plural(r.Statements, "statement"), cmdline.Quote(r.File))
 	if len(r.Unreached) == 0 {
 		return
 	}
-	fmt.Fprintf(s.stdout, "%s unreached, the largest first:\n", plural(len(r.Unreached), "function"))
+	fmt.Fprintf(s.Stdout, "%s unreached, the largest first:\n", app.Plural(len(r.Unreached), "function"))
 	var t cmdline.Table
 	for _, f := range r.Unreached[:min(len(r.Unreached), mostFunctions)] {
-		t.Add("  "+f.Name, plural(f.Statements, "statement"), fmt.Sprintf("%s:%d", f.File, f.Line))
+		t.Add("  "+f.Name, app.Plural(f.Statements, "statement"), fmt.Sprintf("%s:%d", f.File, f.Line))
 	}
-	fmt.Fprint(s.stdout, t.String())
+	fmt.Fprint(s.Stdout, t.String())
 }

@@ -1,7 +1,8 @@
-package cli
+package sweep
 
 import (
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/cli/internal/findings"
 	"github.com/seedbed-sim/seedbed/harness"
 )
 
@@ -18,8 +19,8 @@ func (s *sweep) stopAtMatch(r *harness.Result) bool {
 		return false
 	}
 	s.match = r
-	if k := (key{r.Scenario, r.Signature()}); s.folder.kept[k] != nil {
-		s.folder.replaceRun(s.app, r, k)
+	if k := (findings.Key{Scenario: r.Scenario, Signature: r.Signature()}); s.folder.Kept[k] != nil {
+		s.folder.ReplaceRun(s.App, r, k)
 	}
 	return true
 }

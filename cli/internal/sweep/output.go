@@ -1,4 +1,4 @@
-package cli
+package sweep
 
 import (
 	"cmp"
@@ -10,23 +10,25 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seedbed-sim/seedbed/cli/internal/app"
+	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/internal/frontend/junit"
 	"github.com/seedbed-sim/seedbed/internal/frontend/results"
 )
 
 // outputFlags are the flags with which sweep and merge choose their output.
 type outputFlags struct {
-	findings, tally, junit *option[string]
-	asJSON                 *option[bool]
+	findings, tally, junit *flags.Option[string]
+	asJSON                 *flags.Option[bool]
 	verbose                *bool
 }
 
 func newOutputFlags(c *cobra.Command) outputFlags {
 	return outputFlags{
-		findings: newOption(c, "findings", "DIR", `save findings in this directory (default "findings")`, path).alias(c, "out"),
-		tally:    newOption(c, "tally", "FILE", "save the results in this file, for merge", path),
-		junit:    newOption(c, "junit", "FILE", "also write a JUnit XML report, with a test case per scenario", path),
-		asJSON:   newSwitch(c, "print JSON: one object"),
+		findings: flags.New(c, "findings", "DIR", `save findings in this directory (default "findings")`, flags.Path).Alias(c, "out"),
+		tally:    flags.New(c, "tally", "FILE", "save the results in this file, for merge", flags.Path),
+		junit:    flags.New(c, "junit", "FILE", "also write a JUnit XML report, with a test case per scenario", flags.Path),
+		asJSON:   flags.NewJSON(c, "print JSON: one object"),
 		verbose:  c.Flags().BoolP("verbose", "v", false, "print a row and all warnings for every scenario"),
 	}
 }
@@ -34,19 +36,19 @@ func newOutputFlags(c *cobra.Command) outputFlags {
 // prepare applies the flags, and rejects a bad report path before time is spent on seeds. The command reads the tally
 // files named by inputs.
 func (o outputFlags) prepare(s *sweep, inputs ...string) error {
-	s.dir, s.verbose = cmp.Or(o.findings.value, "findings"), *o.verbose
-	if !o.junit.given {
+	s.dir, s.verbose = cmp.Or(o.findings.Value, "findings"), *o.verbose
+	if !o.junit.Given {
 		return nil
 	}
-	if o.tally.given && filepath.Clean(o.tally.value) == filepath.Clean(o.junit.value) {
-		return fmt.Errorf("--junit and --tally both name %s; use two files", o.junit.value)
+	if o.tally.Given && filepath.Clean(o.tally.Value) == filepath.Clean(o.junit.Value) {
+		return fmt.Errorf("--junit and --tally both name %s; use two files", o.junit.Value)
 	}
-	for _, tally := range append([]string{o.tally.value}, inputs...) {
-		if err := writable("junit", o.junit.value, "tally", tally); err != nil {
+	for _, tally := range append([]string{o.tally.Value}, inputs...) {
+		if err := app.CheckWritable("junit", o.junit.Value, "tally", tally); err != nil {
 			return err
 		}
 	}
-	if err := os.MkdirAll(filepath.Dir(o.junit.value), 0o777); err != nil {
+	if err := os.MkdirAll(filepath.Dir(o.junit.Value), 0o777); err != nil {
 		return fmt.Errorf("--junit: %w", err)
 	}
 	return nil
@@ -54,20 +56,20 @@ func (o outputFlags) prepare(s *sweep, inputs ...string) error {
 
 // report prints the results and writes the requested files. The results belong to wholes, which lack the missing parts.
 func (o outputFlags) report(s *sweep, missing []string, wholes ...results.Sweep) (err error) {
-	if o.asJSON.value {
+	if o.asJSON.Value {
 		j := s.json()
 		j.Missing, j.CodeCoverage = missing, s.coverage
-		err = s.printJSON(j)
+		err = s.PrintJSON(j)
 	} else {
 		s.print()
 	}
-	if o.tally.given {
-		s.writeTally(o.tally.value, wholes...)
+	if o.tally.Given {
+		s.writeTally(o.tally.Value, wholes...)
 	}
-	if o.junit.given {
-		err = cmp.Or(err, describeWriteError("junit", o.junit.value, junit.WriteFile(o.junit.value, s.junitSuites())))
+	if o.junit.Given {
+		err = cmp.Or(err, app.DescribeWriteError("junit", o.junit.Value, junit.WriteFile(o.junit.Value, s.junitSuites())))
 	}
-	return cmp.Or(err, s.folder.err)
+	return cmp.Or(err, s.folder.Err)
 }
 
 // junitSuites returns a suite for each family, with a test case for each scenario.
@@ -82,14 +84,14 @@ func (s *sweep) junitSuites() (suites []junit.Suite) {
 	for _, p := range s.parts {
 		c := junit.Case{Name: p.Scenario.Name, ClassName: familyOf(p.Scenario), Time: junit.Duration(p.wall), Failures: s.failuresOf(p)}
 		for _, problem := range p.shortfalls() {
-			problem.Text += fmt.Sprintf("\n  again: %s %s\n", s.again, p.sweepArguments())
+			problem.Text += fmt.Sprintf("\n  again: %s %s\n", s.Again, p.sweepArguments())
 			c.Failures = append(c.Failures, problem)
 		}
-		summary := fmt.Sprintf("%s: %s", plural(int(p.Seeds), "seed"), p.outcome())
+		summary := fmt.Sprintf("%s: %s", app.Plural(int(p.Seeds), "seed"), p.outcome())
 		if s.interrupted && p == s.parts[len(s.parts)-1] {
 			summary = "interrupted after " + summary + " so far"
 			if len(c.Failures) == 0 {
-				c.Skipped = &junit.Problem{Message: "the sweep was interrupted after " + plural(int(p.Seeds), "seed")}
+				c.Skipped = &junit.Problem{Message: "the sweep was interrupted after " + app.Plural(int(p.Seeds), "seed")}
 			}
 		}
 		c.Output = strings.Join(slices.Concat([]string{summary}, p.notes(), p.warnings()), "\n")
