@@ -29,7 +29,7 @@ const (
 const hostModule = "seedbed"
 
 var hostCalls = []definition{
-	{breatheCall, "", breathe},
+	{breatheCall, "", resetLoopCounter},
 	{attachCall, "I", attachScheduler},
 	{"syscall", "I", performSyscall},
 	{"can_poll", "I", canPoll},

@@ -24,10 +24,10 @@ func (g *process) runIntrinsic(f *intrinsic.Function) uint64 {
 	if !ok {
 		return wasm.Proceed
 	}
-	for ; turns > left; turns, left = turns-left, breath {
+	for ; turns > left; turns, left = turns-left, iterationsPerHostCall {
 		in.counter.Set(0)
 		g.accountForWork()
-		breathe(call{process: g})
+		resetLoopCounter(call{process: g})
 	}
 	in.counter.Set(uint64(left - turns))
 	in.globals[stackGlobal].Set(uint64(sp + 8))

@@ -40,7 +40,7 @@ type process struct {
 	starved bool   // more memory was asked for than there is
 }
 
-// runProgram runs the program on a machine, from its start, of which this is the number, to its end. console may be nil.
+// runProgram runs the program on a machine until it exits; start counts earlier starts. console may be nil.
 func (g *process) runProgram(m *kernel.Machine, name string, start int, console Console) Ended {
 	defer g.releaseInstance()
 	s := g.program.snapshot(g.options, name, start)

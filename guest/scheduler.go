@@ -11,9 +11,9 @@ import (
 // Nothing can interrupt machine code here. Instead every loop counts a global down, and calls the host when it reaches 0. The count is
 // the same on every host, so it measures computing deterministically: it is charged to the program's clock, and ends time slices.
 const (
-	breath    = 50_000 // turns of loops between two calls
-	turnCost  = time.Nanosecond
-	callTurns = 100 // what a call of the host counts for, against Options.Busy
+	iterationsPerHostCall = 50_000 // of all loops together
+	turnCost              = time.Nanosecond
+	callTurns             = 100 // what a call of the host counts for, against Options.Busy
 
 	// Go's time slice is 10 ms. But on a real machine other goroutines run in parallel, and do not wait so long.
 	longestSlice = 500 * time.Microsecond
@@ -65,9 +65,9 @@ func attachScheduler(c call) uint32 {
 	return 0
 }
 
-func breathe(c call) uint32 {
-	c.counted = breath
-	c.instance.counter.Set(breath)
+func resetLoopCounter(c call) uint32 {
+	c.counted = iterationsPerHostCall
+	c.instance.counter.Set(iterationsPerHostCall)
 	if c.turns-max(c.pulsed, c.idled) > pulseTurns {
 		c.pulsed = c.turns
 		pulse.Beat()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/guest/internal/wasierr"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -73,7 +74,7 @@ func (t *Tree) openNode(path string, flags Flags) (*vfs.Node, error) {
 		return p.Node, nil
 	}
 	n, err := p.Create(volume.Attributes{Mode: linux.S_IFREG | 0o644})
-	return n, errno(err)
+	return n, wasierr.Translate(err)
 }
 
 // Info describes the file, with the last name that it had.
@@ -106,7 +107,7 @@ func (f *File) ReadAt(b []byte, off int64) (int, error) {
 	}
 	f.settle()
 	n, err := f.handle.ReadAt(b, off)
-	return n, errno(err)
+	return n, wasierr.Translate(err)
 }
 
 func (f *File) isOnDisk() bool { return !f.handle.IsDir() && !f.handle.IsProvided() }
@@ -131,7 +132,7 @@ func (f *File) WriteAt(b []byte, off int64) (int, error) {
 		off = f.handle.Size()
 	}
 	if _, err := f.handle.WriteAt(b, off, volume.WriteNothing); err != nil {
-		return 0, errno(err)
+		return 0, wasierr.Translate(err)
 	}
 	if f.tree.Written != nil {
 		f.tree.Written(f, b, off)
@@ -152,11 +153,11 @@ func (f *File) truncate(size int64) error {
 	old := f.handle.Size()
 	if size > old { // files of this package have no holes that are free of charge
 		if err := f.handle.Allocate(volume.Extent{Off: old, End: size}); err != nil {
-			return errno(err)
+			return wasierr.Translate(err)
 		}
 	}
 	if err := f.handle.Truncate(size); err != nil {
-		return errno(err)
+		return wasierr.Translate(err)
 	}
 	if size < old && f.tree.Written != nil {
 		f.tree.Written(f, nil, size)
@@ -193,7 +194,7 @@ func (f *File) SyncResult(done sim.Timer) error {
 		f.tree.failed = append(f.tree.failed, f)
 		f.tellAll()
 	}
-	return errno(err)
+	return wasierr.Translate(err)
 }
 
 // tellAll tells Tree.Written the whole content.

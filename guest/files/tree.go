@@ -11,13 +11,13 @@ package files
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/guest/internal/wasierr"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -93,7 +93,7 @@ func (t *Tree) SetModified(path string, at clock.Time) error {
 	case t.given[n] && !n.IsDir():
 		return wasi.EROFS
 	}
-	return errno(n.ChangeAttributes(func(a *volume.Attributes) { a.Modified = int64(at) }))
+	return wasierr.Translate(n.ChangeAttributes(func(a *volume.Attributes) { a.Modified = int64(at) }))
 }
 
 // Stat describes what is at path.
@@ -125,12 +125,12 @@ func (t *Tree) info(n *vfs.Node) Info {
 
 func (t *Tree) lookUp(path string) (*vfs.Node, error) {
 	n, err := t.fs.Lookup(t.fs.Root, "/"+path, vfs.Follow)
-	return n, errno(err)
+	return n, wasierr.Translate(err)
 }
 
 func (t *Tree) resolve(path string) (vfs.Place, error) {
 	p, err := t.fs.Resolve(t.fs.Root, "/"+path, vfs.NoFollow)
-	return p, errno(err)
+	return p, wasierr.Translate(err)
 }
 
 // Mkdir makes a folder.
@@ -139,7 +139,7 @@ func (t *Tree) Mkdir(path string) error {
 	if err == nil {
 		_, err = p.Create(volume.Attributes{Mode: linux.S_IFDIR | 0o755})
 	}
-	return errno(err)
+	return wasierr.Translate(err)
 }
 
 // MakeSocket makes the file of a Unix socket. It is there until somebody removes it, also after a crash.
@@ -153,7 +153,7 @@ func (t *Tree) MakeSocket(path string) (Info, error) {
 	}
 	n, err := p.Create(volume.Attributes{Mode: linux.S_IFSOCK | 0o755})
 	if err != nil {
-		return Info{}, errno(err)
+		return Info{}, wasierr.Translate(err)
 	}
 	return t.info(n), nil
 }
@@ -167,7 +167,7 @@ func (t *Tree) Rmdir(path string) error {
 	case t.given[p.Node] && p.Node != t.fs.Root && p.Node.IsDir() && len(p.Node.Entries()) == 0:
 		return wasi.EROFS
 	}
-	return errno(p.Rmdir())
+	return wasierr.Translate(p.Rmdir())
 }
 
 // Unlink removes a file. Whoever has it open can go on using it.
@@ -179,7 +179,7 @@ func (t *Tree) Unlink(path string) error {
 	case t.given[p.Node] && !p.Node.IsDir():
 		return wasi.EROFS
 	}
-	return errno(p.Unlink())
+	return wasierr.Translate(p.Unlink())
 }
 
 // Rename moves a file, or a folder with all that is below it. It replaces a file by a file, and an empty folder by a folder.
@@ -199,7 +199,7 @@ func (t *Tree) Rename(from, to string) error {
 	case n != nil && n != old && (t.given[n] || t.given[old]):
 		return wasi.EROFS
 	}
-	return errno(vfs.Rename(source, target, vfs.Replace))
+	return wasierr.Translate(vfs.Rename(source, target, vfs.Replace))
 }
 
 // Link is not supported.
@@ -207,21 +207,3 @@ func (t *Tree) Link(_, _ string) error { return wasi.ENOTSUP }
 
 // Symlink is not supported.
 func (t *Tree) Symlink(_, _ string) error { return wasi.ENOTSUP }
-
-var fromLinux = map[linux.Errno]wasi.Errno{
-	linux.EBUSY: wasi.EINVAL, linux.EEXIST: wasi.EEXIST, linux.EFBIG: wasi.EFBIG, linux.EINVAL: wasi.EINVAL, linux.EISDIR: wasi.EISDIR,
-	linux.ENAMETOOLONG: wasi.EINVAL, linux.ENOENT: wasi.ENOENT, linux.ENOSPC: wasi.ENOSPC, linux.ENOTDIR: wasi.ENOTDIR,
-	linux.ENOTEMPTY: wasi.ENOTEMPTY, linux.EROFS: wasi.EROFS,
-}
-
-// errno translates an error of package vfs.
-func errno(err error) error {
-	if err == nil {
-		return nil
-	}
-	var known linux.Errno
-	if errors.As(err, &known) {
-		return cmp.Or(fromLinux[known], wasi.EIO)
-	}
-	return err
-}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/tcp"
+	"github.com/seedbed-sim/seedbed/guest/internal/wasierr"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -40,7 +41,7 @@ func (c *Conn) Connected() error {
 	if c.inner.IsConnecting() {
 		return wasi.EINPROGRESS
 	}
-	return c.inner.Failure()
+	return wasierr.Translate(c.inner.Failure())
 }
 
 // Readable reports whether Read would return anything but EAGAIN.
@@ -60,17 +61,19 @@ func (c *Conn) Read(b []byte) (int, error) {
 	case c.readClosed:
 		return 0, io.EOF
 	case len(c.inner.Unread()) == 0 && c.inner.Failure() != nil && !c.inner.Info().PeerClosed:
-		return 0, c.inner.Failure()
+		return 0, wasierr.Translate(c.inner.Failure())
 	}
-	return c.inner.Read(b)
+	n, err := c.inner.Read(b)
+	return n, wasierr.Translate(err)
 }
 
 // Write sends as much of b as there is room for: EAGAIN if there is none, EPIPE after CloseWrite.
 func (c *Conn) Write(b []byte) (int, error) {
 	if err := c.inner.Failure(); err != nil {
-		return 0, err
+		return 0, wasierr.Translate(err)
 	}
-	return c.inner.Write(b)
+	n, err := c.inner.Write(b)
+	return n, wasierr.Translate(err)
 }
 
 // CloseRead ends reading: what has arrived and what will arrive is thrown away.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/tcp"
+	"github.com/seedbed-sim/seedbed/guest/internal/wasierr"
 )
 
 // backlog is how many connections of one family wait for Accept. Diallers beyond it try again, as if their packets were lost.
@@ -30,7 +31,7 @@ func (s *Stack) ListenBy(port uint16, families ...Family) (*Listener, error) {
 	for _, f := range slices.Compact(slices.Sorted(slices.Values(families))) {
 		if err := l.addFamily(f); err != nil {
 			l.Close()
-			return nil, err
+			return nil, wasierr.Translate(err)
 		}
 	}
 	return l, nil

@@ -21,8 +21,8 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/tcp"
-	"github.com/seedbed-sim/seedbed/guest/wasi"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -73,7 +73,7 @@ func (s *Stack) DialBy(f Family, to sim.NodeID, port uint16) *Conn {
 	from := inet.Binding{Addr: inet.Addr{IP: f.nodeIP(s.id)}, ReuseAddr: true}
 	inner, err := s.inner.Dial(from, to, inet.Addr{IP: f.nodeIP(to), Port: port}, connOptions)
 	if err != nil {
-		return &Conn{inner: s.inner.Failed(wasi.EADDRINUSE), family: f, local: Addr{Node: s.id}, remote: Addr{to, port}}
+		return &Conn{inner: s.inner.Failed(linux.EADDRINUSE), family: f, local: Addr{Node: s.id}, remote: Addr{to, port}}
 	}
 	return s.wrap(inner)
 }

@@ -9,6 +9,7 @@ package udp
 import (
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/udp"
+	"github.com/seedbed-sim/seedbed/guest/internal/wasierr"
 	"github.com/seedbed-sim/seedbed/guest/wasi"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -67,7 +68,7 @@ func (s *Stack) Open(local Addr, both bool) (*Socket, error) {
 		inner.Local.IP = inet.Any4
 	}
 	if err := inner.Bind(); err != nil {
-		return nil, err
+		return nil, wasierr.Translate(err)
 	}
 	local.Port = inner.Local.Port
 	return &Socket{inner: inner, directory: s.directory, local: local}, nil
@@ -97,7 +98,7 @@ func (k *Socket) Close() { k.inner.Close() }
 // Send sends a datagram: EMSGSIZE if it is too large, and ECONNREFUSED if nobody was there for an earlier one of a connected socket.
 func (k *Socket) Send(to Addr, b []byte) error {
 	if err := k.inner.TakeError(); err != nil {
-		return err
+		return wasierr.Translate(err)
 	}
 	if len(b) > Largest {
 		return wasi.EMSGSIZE
@@ -110,7 +111,7 @@ func (k *Socket) Send(to Addr, b []byte) error {
 	if from.Host == 0 {
 		from.Host = k.directory.Source(to.Host)
 	}
-	return k.inner.Send(from.toInet().IP, to.toInet(), b, node)
+	return wasierr.Translate(k.inner.Send(from.toInet().IP, to.toInet(), b, node))
 }
 
 // Readable reports whether Receive would return anything but EAGAIN.
@@ -119,7 +120,7 @@ func (k *Socket) Readable() bool { return k.inner.Peek() != nil || k.inner.HasEr
 // Receive takes the datagram that has waited longest: as much of it as there is room for, and the rest is lost. EAGAIN if there is none.
 func (k *Socket) Receive(b []byte) (n int, from Addr, err error) {
 	if err := k.inner.TakeError(); err != nil {
-		return 0, Addr{}, err
+		return 0, Addr{}, wasierr.Translate(err)
 	}
 	m := k.inner.Peek()
 	if m == nil {

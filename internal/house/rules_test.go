@@ -17,7 +17,7 @@ const (
 
 	// network and kernel include their public wrappers.
 	network packageSet = "guest/internal/linux/... guest/internal/inet/... guest/internal/tcp/... guest/internal/udp/... " +
-		"guest/tcp guest/udp guest/wasi "
+		"guest/tcp guest/udp guest/wasi guest/internal/wasierr "
 	kernel packageSet = network + "guest/internal/kernel/... guest/internal/vfs/... guest/files "
 	// A back end executes a program's code. Package guest joins one to the kernel.
 	compiler packageSet = "guest/internal/wasm/... guest/internal/jit/... guest/internal/x86/... guest/internal/intrinsic/... "
@@ -68,6 +68,7 @@ var directoryRules = []rule{
 
 	{of: kernel, never: "...", except: foundation + kernel, why: "the kernel serves every back end, and sees only sim.Env"},
 	{of: network, never: kernel, except: network, why: "models use the network without a kernel"},
+	{of: "guest/internal/... -guest/internal/wasierr", never: "guest/wasi", why: "only the released wrappers have the errors of WASI"},
 	{of: "guest/internal/vfs/...", never: network, except: "guest/internal/linux/...", why: "only the kernel joins files and sockets"},
 	{of: "guest/internal/linux/...", never: "...", why: "it only describes Linux's ABI"},
 	{of: "guest/internal/preemptexec/...", never: "...", except: foundation, why: "the policy is the same for every back end"},

@@ -3,7 +3,7 @@ package inet
 import (
 	"slices"
 
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
 // The range of ephemeral ports, as on Linux.
@@ -67,7 +67,7 @@ func (p *Ports) Bind(b *Binding) error {
 		b.Port = p.findFreePort()
 	}
 	if b.Port == 0 || p.HasConflict(b) {
-		return wasi.EADDRINUSE
+		return linux.EADDRINUSE
 	}
 	p.Share(b)
 	return nil
@@ -107,7 +107,8 @@ func (p *Ports) findFreePort() uint16 {
 		p.last = FirstEphemeral + uint16(p.draw()%ephemeralCount)
 	}
 	for range ephemeralCount {
-		if p.last++; p.last > LastEphemeral {
+		p.last++
+		if p.last > LastEphemeral {
 			p.last = FirstEphemeral
 		}
 		if p.bound[p.last] == nil {

@@ -19,7 +19,7 @@ type Scheduler interface {
 func (m *Machine) SetScheduler(s Scheduler) { m.scheduler = s }
 
 // MustYield reports whether the machine has crashed, or is so far ahead that the simulation has to catch up.
-func (m *Machine) MustYield() bool { return m.clock-m.Elapsed() > mostLead || m.Over() }
+func (m *Machine) MustYield() bool { return m.clock-m.Elapsed() > maxLead || m.Over() }
 
 // RunUntil runs the machine until done is true.
 func (m *Machine) RunUntil(done func() bool) {
@@ -31,7 +31,8 @@ func (m *Machine) RunUntil(done func() bool) {
 // timerSlack coalesces short sleeps, each of which costs a step of the simulation.
 const timerSlack = 250 * time.Microsecond
 
-// runSchedulerOrWait is waitForEvent on a machine with a scheduler.
+// runSchedulerOrWait is waitForEvent on a machine with a scheduler. After threads have run it does not wait, since they
+// may have met the caller's condition.
 func (m *Machine) runSchedulerOrWait(until time.Duration) {
 	ran, wake := m.scheduler.RunTurn()
 	m.current = m.main // a main process of another back end may be in the middle of Wait
@@ -92,6 +93,9 @@ func (p *Process) ReplaceImage(executable *MappedFile, name string, args, env []
 	p.current = p
 	p.executable = executable.Path()
 	p.settings.name = name
+	p.settings.dumpable = 1
+	p.settings.keepCapabilities = 0
+	p.settings.barriers = 0
 	p.exec.Args = args
 	p.exec.Env = env
 	for number, d := range p.descriptors {
@@ -106,6 +110,9 @@ func (p *Process) AdvanceClock(to time.Duration) {
 	p.cpu += max(to-p.Monotonic(), 0)
 	p.clock = max(p.clock, to)
 }
+
+// AddChildTime counts the CPU time of a child that the process has waited for, for times and getrusage.
+func (p *Process) AddChildTime(child *Process) { p.childrenCPU += child.cpu + child.childrenCPU }
 
 // ReportUnsupported tells Config.Unsupported of a call, such as "futex(FUTEX_FD)", that fails although Linux would perform it.
 func (m *Machine) ReportUnsupported(call string) {

@@ -99,7 +99,7 @@ func TestOverlappingVectorsAreBounded(t *testing.T) {
 	runNetNodes(t, func(n netNode) {
 		c := restart(n.Process)
 		vectors := c.storeWords(slices.Repeat([]uint64{linux.PageSize, 50_000}, 1024)...)
-		assert.Equal(t, int64(c.flat.Size()), c.call("writev", 1, vectors, 1024))
+		assert.Equal(t, int64(c.flat.Limit()), c.call("writev", 1, vectors, 1024))
 	})
 }
 
@@ -119,7 +119,7 @@ func oddArguments(c *caller) (numbers, pointers []uint64) {
 		pointers = append(pointers, c.store([]byte(name)))
 	}
 	vector := c.storeWords(2*linux.PageSize, 5000, 0, 0)
-	rights := c.store(appendControl(nil, linux.SOL_SOCKET, linux.SCM_RIGHTS, appendUint32s(nil, 5)))
+	rights := c.store(linux.AppendControl(nil, linux.SOL_SOCKET, linux.SCM_RIGHTS, linux.Append(nil, int32(5))))
 	return numbers, append(pointers, vector, c.storeWords(0, 0, vector, 1, rights, 24, 0, 0), c.storeWords(1, 1, 0, 1), c.storeWords(math.MaxInt64, 1),
 		c.store(sockaddr(inet.Loopback4, 80)), c.store(sockaddr(inet.Any6, 80)), c.store([]byte("\x01\x00a")), c.store([]byte("\x01\x00\x00a")))
 }

@@ -3,6 +3,8 @@ package kernel
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -16,6 +18,8 @@ type file interface {
 	write(b []byte) (int, error)
 	// poll returns the events that hold now.
 	poll() linux.Events
+	// countArrivals returns a number that changes whenever input arrives, for edge-triggered epoll.
+	countArrivals() uint64
 	// canPoll is false for regular files and directories, which epoll refuses.
 	canPoll() bool
 	stat() linux.Stat
@@ -33,9 +37,10 @@ type file interface {
 
 // description is the state that all open files have. Duplicated descriptors share it.
 type description struct {
-	flags      uint32 // the access mode and the status flags, such as O_NONBLOCK
-	references int
-	uses       uint64 // system calls so far, by which edge-triggered epoll sees that the program has reacted
+	flags       uint32 // the access mode and the status flags, such as O_NONBLOCK
+	signalOwner int32  // of F_SETOWN; it is never sent SIGIO
+	references  int    // descriptors in all processes, blocked calls, maps and messages in flight
+	uses        uint64 // system calls so far, by which edge-triggered epoll sees that the program has reacted
 
 	readTimeout, writeTimeout time.Duration // of a socket's blocking calls; 0 if there is none
 }
@@ -44,6 +49,7 @@ func (d *description) state() *description                       { return d }
 func (*description) read([]byte) (int, error)                    { return 0, linux.EINVAL }
 func (*description) write([]byte) (int, error)                   { return 0, linux.EINVAL }
 func (*description) poll() linux.Events                          { return linux.POLLIN | linux.POLLOUT }
+func (*description) countArrivals() uint64                       { return 0 }
 func (*description) canPoll() bool                               { return true }
 func (*description) stat() linux.Stat                            { return linux.Stat{Mode: 0o600, Nlink: 1} }
 func (*description) finishWrite(_ *call, n int64) (int64, error) { return n, nil }
@@ -62,7 +68,8 @@ func (d *description) mayWrite() bool { return d.flags&linux.O_ACCMODE != linux.
 func retain(f file) { f.state().references++ }
 
 func release(f file) {
-	if f.state().references--; f.state().references == 0 {
+	f.state().references--
+	if f.state().references == 0 {
 		f.close()
 	}
 }
@@ -141,35 +148,62 @@ func (p *Process) closeDescriptor(number int32) error {
 	if f == nil {
 		return linux.EBADF
 	}
-	p.descriptors[number], p.firstFree = descriptor{}, min(p.firstFree, int(number))
+	p.descriptors[number] = descriptor{}
+	p.firstFree = min(p.firstFree, int(number))
 	f.flush(p)
 	release(f)
+	if _, isUnix := f.(*unixSocket); isUnix {
+		p.net.collectFilesInFlight()
+	}
 	return nil
 }
 
 var descriptorCalls = handlers{
-	"read":     readDescriptor,
-	"write":    writeDescriptor,
-	"readv":    readVectors,
-	"writev":   writeVectors,
-	"close":    closeAndLinger,
-	"fstat":    statDescriptor,
-	"fcntl":    controlDescriptor,
-	"ioctl":    controlDevice,
-	"dup":      duplicateDescriptor,
-	"dup2":     func(c *call) (int64, error) { return c.duplicateOnto(false) },
-	"dup3":     duplicateWithFlags,
-	"pipe":     func(c *call) (int64, error) { return c.createPipe(0) },
-	"pipe2":    func(c *call) (int64, error) { return c.createPipe(uint32(c.args[1])) },
-	"eventfd2": createEventCounter,
+	"read":        readDescriptor,
+	"write":       writeDescriptor,
+	"readv":       readVectors,
+	"writev":      writeVectors,
+	"close":       closeAndLinger,
+	"fstat":       statDescriptor,
+	"fcntl":       controlDescriptor,
+	"ioctl":       controlDevice,
+	"dup":         duplicateDescriptor,
+	"dup2":        func(c *call) (int64, error) { return c.duplicateOnto(false) },
+	"dup3":        duplicateWithFlags,
+	"pipe":        func(c *call) (int64, error) { return c.createPipe(0) },
+	"pipe2":       func(c *call) (int64, error) { return c.createPipe(uint32(c.args[1])) },
+	"eventfd":     func(c *call) (int64, error) { return c.createEventCounter(0) },
+	"eventfd2":    func(c *call) (int64, error) { return c.createEventCounter(uint32(c.args[1])) },
+	"close_range": closeRange,
+	"splice":      spliceDescriptors,
 }
 
 func closeAndLinger(c *call) (int64, error) {
-	s, isTCP := c.lookUp(c.int32(0)).(*tcpSocket)
-	if err := c.closeDescriptor(c.int32(0)); err != nil || !isTCP {
+	number := c.int32(0)
+	s, isTCP := c.lookUp(number).(*tcpSocket)
+	err := c.closeDescriptor(number)
+	if err != nil || !isTCP {
 		return 0, err
 	}
 	return s.linger(c)
+}
+
+// closeRange is close_range. CLOSE_RANGE_UNSHARE has no effect, since processes never share a table.
+func closeRange(c *call) (int64, error) {
+	first, last, flags := uint32(c.args[0]), uint32(c.args[1]), c.int32(2)
+	if first > last || flags&^(linux.CLOSE_RANGE_UNSHARE|linux.CLOSE_RANGE_CLOEXEC) != 0 {
+		return 0, linux.EINVAL
+	}
+	for number := first; number <= last && number < uint32(len(c.descriptors)); number++ {
+		switch entry := &c.descriptors[number]; {
+		case entry.file == nil:
+		case flags&linux.CLOSE_RANGE_CLOEXEC != 0:
+			entry.closeOnExec = true
+		default:
+			_ = c.closeDescriptor(int32(number)) // it is open
+		}
+	}
+	return 0, nil
 }
 
 func readDescriptor(c *call) (int64, error) {
@@ -181,11 +215,12 @@ func readDescriptor(c *call) (int64, error) {
 }
 
 func readVectors(c *call) (int64, error) {
+	address, count := c.args[1], c.args[2]
 	f, err := c.file(0)
 	if err != nil || !f.state().mayRead() {
 		return 0, linux.EBADF
 	}
-	buffers, err := c.vectors(c.args[1], c.args[2])
+	buffers, err := c.vectors(address, count)
 	if err != nil {
 		return 0, err
 	}
@@ -208,10 +243,17 @@ func (c *call) readFile(f file, b []byte, buffers [][]byte) (int64, error) {
 func (c *call) maybeForgetUse(f file, n int, err error) {
 	s, isSocket := f.(socket)
 	atEnd := errnoOf(err) == 0 && (!isSocket || s.common().kind == linux.SOCK_STREAM) // an empty datagram is consumed
-	if n == 0 && (atEnd || errnoOf(err) == linux.EAGAIN) && c.used == f.state() {
-		c.used.uses--
+	if n == 0 && (atEnd || errnoOf(err) == linux.EAGAIN) {
+		c.forgetUse(f)
 	}
 	c.used = nil // only the first read of a call counts
+}
+
+// forgetUse keeps a call that only inspects a file from causing an edge. It must be called at most once.
+func (c *call) forgetUse(f file) {
+	if c.used == f.state() {
+		c.used.uses--
+	}
 }
 
 // awaitEvents blocks until a file has one of some events. As on Linux, closing the descriptor meanwhile does not end the call.
@@ -249,11 +291,12 @@ func writeDescriptor(c *call) (int64, error) {
 }
 
 func writeVectors(c *call) (int64, error) {
+	address, count := c.args[1], c.args[2]
 	f, err := c.file(0)
 	if err != nil || !f.state().mayWrite() {
 		return 0, linux.EBADF
 	}
-	buffers, err := c.vectors(c.args[1], c.args[2])
+	buffers, err := c.vectors(address, count)
 	if err != nil {
 		return 0, err
 	}
@@ -285,51 +328,70 @@ func statDescriptor(c *call) (int64, error) {
 	return 0, nil
 }
 
+// controlDescriptor is fcntl. It leaves locks and the commands of one kind of file to that file.
 func controlDescriptor(c *call) (int64, error) {
 	const changeable = linux.O_APPEND | linux.O_ASYNC | linux.O_DIRECT | linux.O_NOATIME | linux.O_NONBLOCK
+	number, command, value := c.int32(0), c.int32(1), uint32(c.args[2])
 	f, err := c.file(0)
 	if err != nil {
 		return 0, err
 	}
-	entry, state := &c.descriptors[c.int32(0)], f.state()
-	switch command := c.int32(1); command {
+	state := f.state()
+	switch command {
 	case linux.F_DUPFD, linux.F_DUPFD_CLOEXEC:
-		if c.args[2] >= c.limits[limitOfFiles].soft {
+		if uint64(value) >= c.limits[limitOfFiles].soft {
 			return 0, linux.EINVAL
 		}
-		return c.installFrom(int(c.args[2]), f, command == linux.F_DUPFD_CLOEXEC)
+		return c.installFrom(int(value), f, command == linux.F_DUPFD_CLOEXEC)
 	case linux.F_GETFD:
-		if entry.closeOnExec {
+		if c.descriptors[number].closeOnExec {
 			return linux.FD_CLOEXEC, nil
 		}
 	case linux.F_SETFD:
-		entry.closeOnExec = c.args[2]&linux.FD_CLOEXEC != 0
+		c.descriptors[number].closeOnExec = value&linux.FD_CLOEXEC != 0
 	case linux.F_GETFL:
 		return int64(state.flags), nil
 	case linux.F_SETFL:
-		state.flags = state.flags&^changeable | uint32(c.args[2])&changeable
+		if state.flags&linux.O_PATH != 0 {
+			return 0, linux.EBADF
+		}
+		state.flags = state.flags&^changeable | value&changeable
+	case linux.F_GETOWN:
+		return int64(state.signalOwner), nil
+	case linux.F_SETOWN:
+		state.signalOwner = int32(value)
 	default:
 		return f.fcntl(c)
 	}
 	return 0, nil
 }
 
+// controlDevice is ioctl. No file is a terminal, so those requests end in ENOTTY, and are not reported as unsupported.
 func controlDevice(c *call) (int64, error) {
+	number, request, address := c.int32(0), uint32(c.args[1]), c.args[2]
 	f, err := c.file(0)
-	if err != nil {
-		return 0, err
+	if err != nil || f.state().flags&linux.O_PATH != 0 {
+		return 0, linux.EBADF
 	}
-	switch request := uint32(c.args[1]); request {
+	c.forgetUse(f)
+	switch request {
 	case linux.FIONBIO:
-		if f.state().flags &^= linux.O_NONBLOCK; binary.LittleEndian.Uint32(c.bytes(2, 4)) != 0 {
-			f.state().flags |= linux.O_NONBLOCK
-		}
+		f.state().setStatusFlag(linux.O_NONBLOCK, c.int32At(address) != 0)
+	case linux.FIOASYNC:
+		f.state().setStatusFlag(linux.O_ASYNC, c.int32At(address) != 0)
 	case linux.FIOCLEX, linux.FIONCLEX:
-		c.descriptors[c.int32(0)].closeOnExec = request == linux.FIOCLEX
+		c.descriptors[number].closeOnExec = request == linux.FIOCLEX
 	default:
 		return f.ioctl(c)
 	}
 	return 0, nil
+}
+
+func (d *description) setStatusFlag(flag uint32, on bool) {
+	d.flags &^= flag
+	if on {
+		d.flags |= flag
+	}
 }
 
 func duplicateDescriptor(c *call) (int64, error) {
@@ -341,21 +403,55 @@ func duplicateDescriptor(c *call) (int64, error) {
 }
 
 func duplicateWithFlags(c *call) (int64, error) {
-	if c.int32(0) == c.int32(1) || c.int32(2)&^linux.O_CLOEXEC != 0 {
+	source, target, flags := c.int32(0), c.int32(1), c.int32(2)
+	if source == target || flags&^linux.O_CLOEXEC != 0 {
 		return 0, linux.EINVAL
 	}
-	return c.duplicateOnto(c.int32(2) != 0)
+	return c.duplicateOnto(flags != 0)
 }
 
 func (c *call) duplicateOnto(closeOnExec bool) (int64, error) {
+	source, target := c.int32(0), c.int32(1)
 	f, err := c.file(0)
-	target := c.int32(1)
 	switch {
 	case err != nil || target < 0 || uint64(target) >= c.limits[limitOfFiles].soft:
 		return 0, linux.EBADF
-	case target == c.int32(0):
+	case target == source:
 		return int64(target), nil
 	}
 	_ = c.closeDescriptor(target) // it may be free
 	return c.installFrom(int(target), f, closeOnExec)
+}
+
+// DescribeDescriptor names what a file descriptor refers to, for people. It changes nothing.
+func (p *Process) DescribeDescriptor(number int32) string {
+	switch f := p.lookUp(number).(type) {
+	case *openFile:
+		return describePath(p.nodeOf(number))
+	case socket:
+		if peer, _ := f.peerName(nil); len(peer) > 0 {
+			return "a connection to " + describeSocketName(peer)
+		}
+		return "a socket at " + describeSocketName(f.localName(nil))
+	}
+	if names := []string{"standard input", "standard output", "standard error"}; number >= 0 && int(number) < len(names) {
+		return names[number]
+	}
+	return fmt.Sprint("descriptor ", number)
+}
+
+// IsSocket reports whether a file descriptor refers to a socket.
+func (p *Process) IsSocket(number int32) bool {
+	_, ok := p.lookUp(number).(socket)
+	return ok
+}
+
+// describeSocketName formats a struct sockaddr.
+func describeSocketName(name []byte) string {
+	a, ok := linux.DecodeSockaddrInet(name)
+	if !ok {
+		return "a local address"
+	}
+	ip, _ := netip.AddrFromSlice(a.IP)
+	return netip.AddrPortFrom(ip.Unmap(), a.Port).String()
 }

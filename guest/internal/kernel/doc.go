@@ -7,9 +7,12 @@
 // # Adding a system call
 //
 // A handler is listed by the call's name in a table: descriptorCalls, pollCalls, processCalls, signalCalls, clockCalls, fileCalls or
-// socketCalls. It reads its arguments from the call, and returns the result, or a linux.Errno or wasi.Errno. An invalid pointer
+// socketCalls. It reads its arguments from the call, and returns the result, or a linux.Errno. An invalid pointer
 // needs no check: the accessors abort the call with EFAULT. A call without a handler fails with ENOSYS, and is reported to
 // Config.Unsupported; a handler does the same for a variant that Linux has and it lacks, through call.unsupported.
+//
+// Each access to memory may cost the back end a copy and a system call of the host. So a handler asks once for each structure, and
+// does not expect a store through one slice to show in another.
 //
 // # Blocking
 //

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // FsyncEvent is a call of fsync or fdatasync, before its sync begins.
@@ -34,7 +35,8 @@ func (m *Machine) reportFileEvent(kind string, n *vfs.Node) {
 func (p *Process) ReportStallPoint(kind, subject string) time.Duration {
 	// Startup is mostly sequential. Stalls with crashes would hit it again and again, and the program would never do its work.
 	const startup = 250 * time.Millisecond
-	if p.stall = 0; p.clock-p.program.started >= startup {
+	p.stall = 0
+	if p.clock-p.program.started >= startup {
 		p.ReportEvent(kind, subject)
 	}
 	return p.stall
@@ -47,7 +49,57 @@ func (m *Machine) StallAtEvent(d time.Duration) { m.stall = max(m.stall, d) }
 // blocks.
 func (m *Machine) KillAtEvent() {
 	if m.inEvent {
-		m.stopping, m.signalled = true, true
-		m.main.queueSignal(sigKill)
+		m.main.killFromOutside()
 	}
 }
+
+// killFromOutside dooms the program, and has the supervisor wait for Start.
+func (p *Process) killFromOutside() {
+	p.stopping = true
+	p.signalled = true
+	p.queueSignal(sigKill)
+}
+
+const killTimer = "kill before sync"
+
+// KillBeforeSync has the current process of a node get SIGKILL when it enters its nth call from now on that syncs, unless Start
+// comes first.
+func KillBeforeSync(env sim.Env, n int) { env.SetTimer(sim.Timer{Name: killTimer, Key: uint64(n)}, 0) }
+
+func (m *Machine) setKillBeforeSync(n uint64) {
+	if m.main != nil {
+		m.main.program.killBeforeSync = n
+	}
+}
+
+// withKillPoint returns the handler of a call as it is, unless the call syncs.
+func withKillPoint(name string, h handler) handler {
+	switch name {
+	case "fsync", "fdatasync", "sync", "syncfs", "msync":
+		return func(c *call) (int64, error) {
+			switch c.program.killBeforeSync {
+			case 0:
+			case 1:
+				c.killFromOutside()
+				c.maybeDie()
+			default:
+				c.program.killBeforeSync--
+			}
+			return h(c)
+		}
+	}
+	return h
+}
+
+// WasSignalled reports whether the latest process was sent a signal from outside, even if Start has come before its end.
+func (m *Machine) WasSignalled() bool { return m.signalled }
+
+// FinishSyncs runs the machine until the syncs of a dead process have completed. On Linux they delay its exit.
+func (m *Machine) FinishSyncs() {
+	for len(m.fs.syncs) > 0 {
+		m.waitForEvent(Never)
+	}
+}
+
+// HasFailedSync reports whether a sync has failed since the boot, so that the page cache may differ from the disk for good.
+func (m *Machine) HasFailedSync() bool { return m.failedSync }

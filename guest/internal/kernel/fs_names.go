@@ -222,7 +222,7 @@ func getWorkingDirectory(c *call) (int64, error) {
 	switch {
 	case c.cwd.IsRemoved():
 		return 0, linux.ENOENT
-	case len(path) > mostPathBytes:
+	case len(path) > maxPathBytes:
 		return 0, linux.ENAMETOOLONG
 	case uint64(len(path)) > c.args[1]:
 		return 0, linux.ERANGE

@@ -100,7 +100,7 @@ func (p *Process) populateProc(dir *vfs.Node) {
 		constantFile("sys/fs/inotify/max_queued_events", fmt.Sprintln(mostInotifyEvents)),
 		constantFile("sys/fs/inotify/max_user_instances", "128\n"),
 		constantFile("sys/fs/inotify/max_user_watches", "65536\n"),
-		constantFile("sys/fs/nr_open", fmt.Sprintln(mostOpenFiles)),
+		constantFile("sys/fs/nr_open", fmt.Sprintln(maxOpenFiles)),
 		constantFile("sys/fs/pipe-max-size", "1048576\n"),
 		constantFile("sys/kernel/hostname", p.config.Name+"\n"),
 		constantFile("sys/kernel/osrelease", kernelRelease+"\n"),

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/dns"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 )
@@ -99,7 +100,7 @@ func (m *Machine) formatHosts() string {
 		}
 	}
 	for _, alias := range slices.Sorted(maps.Keys(m.config.Aliases)) {
-		if strings.HasPrefix(alias, wildcardPrefix) {
+		if strings.HasPrefix(alias, dns.WildcardPrefix) {
 			continue
 		}
 		for _, id := range m.config.Aliases[alias] {

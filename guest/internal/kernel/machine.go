@@ -31,7 +31,7 @@ type Config struct {
 	Unsupported  func(call string)     // a call failed because the simulation lacks it
 	Receive      func(msg sim.Message) // a message has arrived that is no packet
 
-	Event func(kind, subject string) // see guest.Options; may be nil
+	Event func(kind, subject string) // the program has done something at which a fault can be aimed
 }
 
 // Machine is a node from its boot to its crash: the state that its processes share, and that outlives them.
@@ -112,6 +112,7 @@ func (m *Machine) receiveEvents(until time.Duration) {
 	}
 }
 
+// receiveMail hands a message to the network, and a timer to the supervisor's state or to the file system.
 func (m *Machine) receiveMail(mail sim.Mail) {
 	timer, isTimer := mail.Msg.(sim.Timer)
 	switch {
@@ -121,7 +122,8 @@ func (m *Machine) receiveMail(mail sim.Mail) {
 			m.config.Receive(mail.Msg)
 		}
 	case timer.Name == signalTimer:
-		m.stopping, m.signalled = true, true
+		m.stopping = true
+		m.signalled = true
 		if m.main != nil {
 			m.main.queueSignal(int(timer.Key))
 		}

@@ -1,13 +1,14 @@
 package kernel
 
 import (
-	"encoding/binary"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/netdev"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/sockopt"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/tcp"
 	"github.com/seedbed-sim/seedbed/guest/internal/udp"
@@ -22,12 +23,15 @@ type network struct {
 	udp     *udp.Stack
 
 	unixNames map[unixName]*unixSocket
-	carriers  []*unixSocket // the open sockets to which descriptors were sent
+	carriers  []*unixSocket // includes every socket that has files in its queue
 	lastInode uint64        // of the latest socket
 }
 
 // loopbackCost is the CPU time, on the slowest machine, of taking a packet through the stack to another local socket.
 const loopbackCost = 10 * time.Microsecond
+
+// nameServer is the address in /etc/resolv.conf. Unless a program has bound it, package dns answers there.
+var nameServer = inet.Addr{IP: inet.IPv4(127<<24 | 53), Port: 53}
 
 func newNetwork(m *Machine) *network {
 	peers := slices.Compact(slices.Sorted(maps.Values(m.config.Hosts)))
@@ -36,7 +40,8 @@ func newNetwork(m *Machine) *network {
 		machine: m, host: inet.Host{ID: m.ID(), Peers: peers},
 		tcp: tcp.New(m.Proc, tcp.Linux), udp: udp.New(m.Proc), unixNames: map[unixName]*unixSocket{},
 	}
-	n.tcp.LoopbackOnly, n.udp.LoopbackOnly = m.config.LoopbackOnly, m.config.LoopbackOnly
+	n.tcp.LoopbackOnly = m.config.LoopbackOnly
+	n.udp.LoopbackOnly = m.config.LoopbackOnly
 	return n
 }
 
@@ -89,36 +94,27 @@ func Address(id sim.NodeID) string {
 	return fmt.Sprintf("10.%d.%d.%d", id>>16&255, id>>8&255, id&255)
 }
 
-// familyOf returns the family of a struct sockaddr, or -1 if it is too short to have one.
-func familyOf(name []byte) int {
-	if len(name) < 2 {
-		return -1
-	}
-	return int(binary.LittleEndian.Uint16(name))
-}
-
 // decodeAddr decodes a struct sockaddr_in or sockaddr_in6, which must be of a family.
 func decodeAddr(family int, name []byte) (inet.Addr, error) {
-	start, end := 4, 8
-	if family == linux.AF_INET6 {
-		start, end = 8, 24
-	}
+	a, ok := linux.DecodeSockaddrInet(name)
 	switch {
-	case len(name) < max(end, linux.SockaddrInSize):
+	case len(name) < linux.MinSockaddrSize(family):
 		return inet.Addr{}, linux.EINVAL
-	case familyOf(name) != family:
+	case !ok || linux.DecodeFamily(name) != family:
 		return inet.Addr{}, linux.EAFNOSUPPORT
 	}
-	return inet.Addr{IP: inet.FromBytes(name[start:end]), Port: binary.BigEndian.Uint16(name[2:])}, nil
+	return inet.Addr{IP: inet.FromBytes(a.IP), Port: a.Port}, nil
 }
 
 // appendAddr appends a struct sockaddr_in or sockaddr_in6.
 func appendAddr(b []byte, family int, a inet.Addr) []byte {
-	b = binary.BigEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(family)), a.Port)
+	ip := make([]byte, 0, 16)
 	if family == linux.AF_INET {
-		return binary.LittleEndian.AppendUint64(a.IP.Append4(b), 0)
+		ip = a.IP.Append4(ip)
+	} else {
+		ip = a.IP.Append16(ip)
 	}
-	return append(a.IP.Append16(append(b, 0, 0, 0, 0)), 0, 0, 0, 0)
+	return linux.SockaddrInet{Port: a.Port, IP: ip}.Append(b)
 }
 
 // wildcard is the address of an unbound socket.
@@ -135,9 +131,9 @@ func (s *socketState) decodeLocalAddr(name []byte) (inet.Addr, error) {
 	switch ip := a.IP; {
 	case err != nil:
 		return a, err
-	case ip.Is4() && s.isSet(optionV6Only), !ip.Is4() && ip.IsMulticast() && s.kind == linux.SOCK_STREAM:
+	case ip.Is4() && s.isSet(sockopt.V6Only), !ip.Is4() && ip.IsMulticast() && s.kind == linux.SOCK_STREAM:
 		return a, linux.EINVAL
-	case ip.IsAny() || ip.IsMulticast() || ip.IsBroadcast() || s.net.host.IsLocal(ip) || s.isSet(optionFreeBind):
+	case ip.IsAny() || ip.IsMulticast() || ip.IsBroadcast() || s.net.host.IsLocal(ip) || s.isSet(sockopt.FreeBind):
 		return a, nil
 	}
 	return a, linux.EADDRNOTAVAIL
@@ -145,7 +141,9 @@ func (s *socketState) decodeLocalAddr(name []byte) (inet.Addr, error) {
 
 // copySharingOptions updates the options of a binding that decide with whom it shares its port.
 func (s *socketState) copySharingOptions(b *inet.Binding) {
-	b.V6Only, b.ReuseAddr, b.ReusePort = s.isSet(optionV6Only), s.isSet(optionReuseAddr), s.isSet(optionReusePort)
+	b.V6Only = s.isSet(sockopt.V6Only)
+	b.ReuseAddr = s.isSet(sockopt.ReuseAddr)
+	b.ReusePort = s.isSet(sockopt.ReusePort)
 }
 
 // route returns the source and destination of a packet from a socket that is bound to an address, which may be a wildcard.
@@ -161,7 +159,7 @@ func (s *socketState) route(bound, to inet.IP) (source, destination inet.IP, err
 		to = inet.Loopback6
 	}
 	switch {
-	case to.Is4() && (s.isSet(optionV6Only) || !bound.Is4() && !bound.IsAny()):
+	case to.Is4() && (s.isSet(sockopt.V6Only) || !bound.Is4() && !bound.IsAny()):
 		return bound, to, linux.ENETUNREACH
 	case !to.Is4() && bound.Is4():
 		return bound, to, linux.EAFNOSUPPORT
@@ -171,4 +169,103 @@ func (s *socketState) route(bound, to inet.IP) (source, destination inet.IP, err
 		return bound, to, linux.EINVAL
 	}
 	return bound, to, nil
+}
+
+// describeInterface answers the requests of ioctl that all sockets share.
+func (n *network) describeInterface(c *call) (int64, error) {
+	const socketRequests = 0x89
+	request, address := uint32(c.args[1]), c.args[2]
+	switch {
+	case request>>8 != socketRequests:
+		return 0, linux.ENOTTY
+	case request == linux.SIOCGIFCONF:
+		c.listInterfaces(c.bytesAt(address, linux.IfconfSize))
+		return 0, nil
+	case !netdev.CanDescribe(request):
+		return c.unsupported(fmt.Sprintf("%#x", request), linux.ENOTTY)
+	}
+	return 0, netdev.Describe(n.host.ID, request, c.bytesAt(address, linux.IfreqSize))
+}
+
+// listInterfaces fills the buffer of a struct ifconf with whole entries. Without a buffer it reports the size for all.
+func (c *call) listInterfaces(b []byte) {
+	request, _ := linux.Decode[linux.Ifconf](b)
+	list := netdev.ListAddresses(c.net.host.ID)
+	if request.Buffer != 0 {
+		room := int(max(request.Length, 0))
+		list = list[:min(len(list), room-room%linux.IfreqSize)]
+		copy(c.bytesAt(request.Buffer, uint64(len(list))), list)
+	}
+	request.Length = int32(len(list))
+	linux.Encode(b, request)
+}
+
+// netlinkSocket answers requests for dumps of the links, addresses and routes. These never change, so it sends no notifications.
+type netlinkSocket struct {
+	socketState
+	port  uint32   // 0 until it is bound
+	queue [][]byte // unread replies
+}
+
+func encodeNetlinkName(b []byte, port uint32) []byte {
+	return linux.Append(b, linux.SockaddrNl{Family: linux.AF_NETLINK, Port: port})
+}
+
+func (s *netlinkSocket) localName(b []byte) []byte       { return encodeNetlinkName(b, s.port) }
+func (*netlinkSocket) peerName(b []byte) ([]byte, error) { return encodeNetlinkName(b, 0), nil }
+
+func (s *netlinkSocket) bind(name []byte) error {
+	a, ok := linux.Decode[linux.SockaddrNl](name)
+	if !ok || a.Family != linux.AF_NETLINK {
+		return linux.EINVAL
+	}
+	if s.port == 0 {
+		s.port = a.Port
+	}
+	s.maybeAutobind()
+	return nil
+}
+
+func (s *netlinkSocket) maybeAutobind() {
+	if s.port == 0 {
+		s.port = uint32(s.inode)
+	}
+}
+
+func (s *netlinkSocket) connect(*call, []byte) (int64, error) {
+	s.maybeAutobind()
+	return 0, nil
+}
+
+func (s *netlinkSocket) ioctl(c *call) (int64, error) { return s.net.describeInterface(c) }
+func (s *netlinkSocket) write(b []byte) (int, error)  { return s.send(&message{data: b}) }
+func (s *netlinkSocket) read(b []byte) (int, error)   { return s.receive(&message{data: b}) }
+
+func (s *netlinkSocket) poll() linux.Events {
+	if len(s.queue) > 0 {
+		return linux.POLLIN | linux.POLLOUT
+	}
+	return linux.POLLOUT
+}
+
+func (s *netlinkSocket) receive(m *message) (int, error) {
+	if len(s.queue) == 0 {
+		return 0, linux.EAGAIN
+	}
+	n := m.fill(s.queue[0])
+	m.name = encodeNetlinkName(m.name, 0)
+	if !m.peeks() {
+		s.queue = s.queue[1:]
+	}
+	return n, nil
+}
+
+func (s *netlinkSocket) send(m *message) (int, error) {
+	s.maybeAutobind()
+	replies, refused := netdev.AnswerNetlink(s.net.host.ID, s.port, m.data)
+	s.queue = append(s.queue, replies...)
+	for _, kind := range refused {
+		s.net.machine.ReportUnsupported(fmt.Sprintf("netlink(request %d)", kind))
+	}
+	return len(m.data), nil
 }

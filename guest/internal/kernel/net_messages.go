@@ -23,7 +23,8 @@ type message struct {
 // fill copies a datagram into the message, and returns the result of the call.
 func (m *message) fill(datagram []byte) int {
 	n := copy(m.data, datagram)
-	if m.truncated = n < len(datagram); m.flags&linux.MSG_TRUNC != 0 {
+	m.truncated = n < len(datagram)
+	if m.flags&linux.MSG_TRUNC != 0 {
 		return len(datagram)
 	}
 	return n
@@ -35,10 +36,10 @@ func (m *message) peeks() bool { return m.flags&linux.MSG_PEEK != 0 }
 type transfer struct {
 	message
 	socket  socket
-	done    int      // bytes so far
-	header  []byte   // the struct msghdr, if the call has one
-	buffers [][]byte // if there are several, data is their concatenation
-	source  [linux.SockaddrIn6Size]byte
+	done    int                         // bytes so far
+	header  []byte                      // the struct msghdr, if the call has one
+	buffers [][]byte                    // if there are several, data is their concatenation
+	source  [linux.SockaddrIn6Size]byte // saves an allocation for a received name
 }
 
 // newTransfer reuses the process's transfer, unless a blocked call holds that.
@@ -54,6 +55,7 @@ func (t *transfer) mayBlock(c *call) bool {
 	return t.flags&linux.MSG_DONTWAIT == 0 && c.mayBlock(t.socket)
 }
 
+// await blocks the call, which takes the transfer away from the process.
 func (t *transfer) await(c *call, events linux.Events, retry handler) (int64, error) {
 	if c.transfer == t {
 		c.transfer = nil
@@ -62,33 +64,42 @@ func (t *transfer) await(c *call, events linux.Events, retry handler) (int64, er
 }
 
 // decodeHeader takes the buffers, and for sending the name and control messages, from a struct msghdr.
-func (t *transfer) decodeHeader(c *call, header []byte, sending bool) (err error) {
-	field := func(offset int) uint64 { return binary.LittleEndian.Uint64(header[offset:]) }
-	if t.buffers, err = c.vectors(field(16), field(24)); err != nil {
+func (t *transfer) decodeHeader(c *call, b []byte, sending bool) (err error) {
+	header := linux.DecodeMsghdr(b)
+	switch {
+	case header.Name != 0 && header.NameLength < 0:
+		return linux.EINVAL
+	case header.VectorCount > linux.UIO_MAXIOV:
 		return linux.EMSGSIZE
 	}
-	if t.header = header; len(t.buffers) == 1 {
-		t.data, t.buffers = t.buffers[0], nil
+	buffers, err := c.vectors(header.Vectors, header.VectorCount)
+	if err != nil {
+		return err
+	}
+	t.header = b
+	if len(buffers) == 1 {
+		t.data = buffers[0]
 	} else {
-		t.data = bytes.Join(t.buffers, nil)
+		t.data = bytes.Join(buffers, nil)
+		t.buffers = buffers
 	}
-	nameLength := int32(field(8))
-	switch {
-	case field(0) != 0 && nameLength < 0:
-		return linux.EINVAL
-	case !sending:
+	if !sending {
 		return nil
-	case field(0) != 0:
-		t.name = c.bytesAt(field(0), min(uint64(nameLength), linux.SockaddrStorageSize))
 	}
-	t.control = c.bytesAt(field(32), field(40))
+	if header.Name != 0 {
+		t.name = c.bytesAt(header.Name, min(uint64(header.NameLength), linux.SockaddrStorageSize))
+	}
+	t.control = c.bytesAt(header.Control, header.ControlLength)
 	return nil
 }
 
 func sendTo(c *call, s socket) (_ int64, err error) {
-	t := c.newTransfer(s, c.args[3])
-	if t.data = c.buffer(1); c.args[4] != 0 {
-		if t.name, err = c.socketName(4); err != nil {
+	data, flags, nameAddress, nameLength := c.buffer(1), c.args[3], c.args[4], c.int32(5)
+	t := c.newTransfer(s, flags)
+	t.data = data
+	if nameAddress != 0 {
+		t.name, err = c.socketName(nameAddress, nameLength)
+		if err != nil {
 			return 0, err
 		}
 	}
@@ -96,8 +107,9 @@ func sendTo(c *call, s socket) (_ int64, err error) {
 }
 
 func sendMessage(c *call, s socket) (int64, error) {
-	t := c.newTransfer(s, c.args[2])
-	if err := t.decodeHeader(c, c.bytes(1, linux.MsghdrSize), true); err != nil {
+	header, flags := c.bytes(1, linux.MsghdrSize), c.args[2]
+	t := c.newTransfer(s, flags)
+	if err := t.decodeHeader(c, header, true); err != nil {
 		return 0, err
 	}
 	return t.send(c)
@@ -114,8 +126,11 @@ func (t *transfer) send(c *call) (int64, error) {
 		return c.unsupported("MSG_MORE", linux.ENOTSUP)
 	}
 	n, err := t.socket.send(&t.message)
-	if c.chargeCopy(n); n > 0 {
-		t.done, t.data, t.control = t.done+n, t.data[n:], nil
+	c.chargeCopy(n)
+	if n > 0 {
+		t.done += n
+		t.data = t.data[n:]
+		t.control = nil // it went with the first byte
 	}
 	switch incomplete := err == nil && len(t.data) > 0 || errnoOf(err) == linux.EAGAIN; {
 	case incomplete && t.mayBlock(c):
@@ -127,19 +142,23 @@ func (t *transfer) send(c *call) (int64, error) {
 }
 
 func receiveFrom(c *call, s socket) (int64, error) {
-	t := c.newTransfer(s, c.args[3])
-	t.data = c.buffer(1)
+	room, flags := c.buffer(1), c.args[3]
+	t := c.newTransfer(s, flags)
+	t.data = room
 	return t.receive(c)
 }
 
 func receiveMessage(c *call, s socket) (int64, error) {
-	t := c.newTransfer(s, c.args[2])
-	if err := t.decodeHeader(c, c.bytes(1, linux.MsghdrSize), false); err != nil {
+	header, flags := c.bytes(1, linux.MsghdrSize), c.args[2]
+	t := c.newTransfer(s, flags)
+	if err := t.decodeHeader(c, header, false); err != nil {
 		return 0, err
 	}
 	return t.receive(c)
 }
 
+// receive fills the rest of the message. With MSG_WAITALL, a stream blocks until the buffer is full, or until an error,
+// its end or descriptors arrive.
 func (t *transfer) receive(c *call) (int64, error) {
 	switch {
 	case t.flags&linux.MSG_OOB != 0:
@@ -152,9 +171,15 @@ func (t *transfer) receive(c *call) (int64, error) {
 		return t.finishReceive(c)
 	}
 	all := t.data
-	t.data, t.name, t.control = all[t.done:], t.source[:0], nil
+	t.data = all[t.done:]
+	t.name = t.source[:0]
+	t.control = nil
 	n, err := t.socket.receive(&t.message)
-	t.data, t.done = all, t.done+n
+	t.data = all
+	t.done += n
+	if t.peeks() && n > 0 {
+		c.forgetUse(t.socket)
+	}
 	c.maybeForgetUse(t.socket, n, err)
 	c.chargeCopy(n)
 	waitsForAll := t.flags&(linux.MSG_WAITALL|linux.MSG_PEEK) == linux.MSG_WAITALL && t.socket.common().kind == linux.SOCK_STREAM
@@ -169,33 +194,34 @@ func (t *transfer) receive(c *call) (int64, error) {
 
 // finishReceive stores the source, the control messages and the flags.
 func (t *transfer) finishReceive(c *call) (int64, error) {
-	defer releaseAll(t.rights)
-	if t.header == nil {
-		if c.args[4] != 0 {
-			return int64(t.done), c.putSocketName(4, t.name)
+	defer releaseAll(t.rights) // those without a descriptor are closed, also on EFAULT
+	if t.header == nil {       // recvfrom
+		nameAddress, lengthAddress := c.args[4], c.args[5]
+		if nameAddress == 0 {
+			return int64(t.done), nil
 		}
-		return int64(t.done), nil
+		return int64(t.done), c.putSocketName(nameAddress, lengthAddress, t.name)
 	}
 	scatter(t.buffers, t.data[:min(t.done, len(t.data))])
-	field := func(offset int) uint64 { return binary.LittleEndian.Uint64(t.header[offset:]) }
-	if field(0) != 0 {
-		copy(c.bytesAt(field(0), min(uint64(uint32(field(8))), uint64(len(t.name)))), t.name)
-		binary.LittleEndian.PutUint32(t.header[8:], uint32(len(t.name)))
+	header := linux.DecodeMsghdr(t.header)
+	if header.Name != 0 {
+		copy(c.bytesAt(header.Name, min(uint64(header.NameLength), uint64(len(t.name)))), t.name)
+		header.NameLength = int32(len(t.name))
 	}
 	var room []byte
-	if field(32) != 0 {
-		room = c.bytesAt(field(32), field(40))
-	}
-	flags := t.flags & linux.MSG_CMSG_CLOEXEC
-	if t.truncated {
-		flags |= linux.MSG_TRUNC
+	if header.Control != 0 && len(t.control)+len(t.rights) > 0 {
+		room = c.bytesAt(header.Control, header.ControlLength)
 	}
 	length, complete := t.storeControl(c, room)
-	if !complete {
-		flags |= linux.MSG_CTRUNC
+	header.ControlLength = uint64(length)
+	header.Flags = t.flags & linux.MSG_CMSG_CLOEXEC
+	if t.truncated {
+		header.Flags |= linux.MSG_TRUNC
 	}
-	binary.LittleEndian.PutUint64(t.header[40:], uint64(length))
-	binary.LittleEndian.PutUint32(t.header[48:], flags)
+	if !complete {
+		header.Flags |= linux.MSG_CTRUNC
+	}
+	header.EncodeResults(t.header)
 	return int64(t.done), nil
 }
 
@@ -204,11 +230,12 @@ func (t *transfer) storeControl(c *call, room []byte) (length int, complete bool
 	complete = true
 	store := func(level, kind uint32, data []byte) {
 		free := len(room) - length - linux.CmsghdrSize
-		if complete = complete && len(data) <= free; free >= 0 {
-			length += copy(room[length:], appendControl(nil, level, kind, data[:min(len(data), free)]))
+		complete = complete && len(data) <= free
+		if free >= 0 {
+			length += copy(room[length:], linux.AppendControl(nil, level, kind, data[:min(len(data), free)]))
 		}
 	}
-	_ = forEachControl(t.control, func(level, kind uint32, data []byte) error { // the kernel wrote them
+	_ = linux.ForEachControl(t.control, func(level, kind uint32, data []byte) error { // the kernel wrote them
 		store(level, kind, data)
 		return nil
 	})
@@ -233,33 +260,51 @@ func releaseAll(files []file) {
 	}
 }
 
-// appendControl appends a struct cmsghdr with its data and padding.
-func appendControl(b []byte, level, kind uint32, data []byte) []byte {
-	b = binary.LittleEndian.AppendUint64(b, uint64(linux.CmsghdrSize+len(data)))
-	b = append(appendUint32s(b, level, kind), data...)
-	return append(b, make([]byte, -len(data)&7)...)
-}
-
-func appendUint32s(b []byte, values ...uint32) []byte {
-	for _, v := range values {
-		b = binary.LittleEndian.AppendUint32(b, v)
-	}
-	return b
-}
-
-// forEachControl visits control messages until one is malformed, or visit fails.
-func forEachControl(b []byte, visit func(level, kind uint32, data []byte) error) error {
-	for len(b) >= linux.CmsghdrSize {
-		length := binary.LittleEndian.Uint64(b)
-		if length < linux.CmsghdrSize || length > uint64(len(b)) {
+// decodeAncillary decodes the control messages for a Unix socket. Without SCM_CREDENTIALS, the receiver sees the real IDs.
+func (p *Process) decodeAncillary(control []byte) (a ancillary, err error) {
+	const descriptorSize = 4
+	a.credentials = linux.Ucred{PID: int32(p.pid), UID: p.credentials.UID, GID: p.credentials.GID}
+	err = linux.ForEachControl(control, func(level, kind uint32, data []byte) error {
+		switch {
+		case level != linux.SOL_SOCKET:
+			return nil
+		case kind == linux.SCM_CREDENTIALS && len(data) == linux.UcredSize:
+			a.credentials, _ = linux.Decode[linux.Ucred](data)
+			return p.checkClaimedIdentity(a.credentials)
+		case kind != linux.SCM_RIGHTS || len(a.rights)+len(data)/descriptorSize > maxRights:
 			return linux.EINVAL
 		}
-		if err := visit(binary.LittleEndian.Uint32(b[8:]), binary.LittleEndian.Uint32(b[12:]), b[linux.CmsghdrSize:length]); err != nil {
-			return err
+		for ; len(data) >= descriptorSize; data = data[descriptorSize:] {
+			f := p.lookUp(int32(binary.LittleEndian.Uint32(data)))
+			if f == nil {
+				return linux.EBADF
+			}
+			a.rights = append(a.rights, f)
 		}
-		b = b[min((length+7)&^7, uint64(len(b))):]
+		return nil
+	})
+	return a, err
+}
+
+// checkClaimedIdentity lets root send as any existing process, and other users only as themselves.
+func (p *Process) checkClaimedIdentity(claim linux.Ucred) error {
+	own := &p.credentials
+	isOwn := int(claim.PID) == p.pid &&
+		slices.Contains([]uint32{own.UID, own.EffectiveUID, own.SavedUID}, claim.UID) &&
+		slices.Contains([]uint32{own.GID, own.EffectiveGID, own.SavedGID}, claim.GID)
+	switch {
+	case !isOwn && own.EffectiveUID != 0:
+		return linux.EPERM
+	case claim.PID == 0:
+		return linux.ESRCH
 	}
-	return nil
+	_, err := p.findTarget(claim.PID)
+	return err
+}
+
+// effectiveIdentity returns the credentials that a peer reads with SO_PEERCRED.
+func (p *Process) effectiveIdentity() linux.Ucred {
+	return linux.Ucred{PID: int32(p.pid), UID: p.credentials.EffectiveUID, GID: p.credentials.EffectiveGID}
 }
 
 func sendMessages(c *call, s socket) (int64, error)    { return c.transferBatch(s, true, 0) }
@@ -268,18 +313,21 @@ func receiveMessages(c *call, s socket) (int64, error) { return c.transferBatch(
 // transferBatch sends or receives the array of struct mmsghdr in argument 1, from an index on. It ignores recvmmsg's timeout,
 // which Linux checks only between messages.
 func (c *call) transferBatch(s socket, sending bool, done int64) (int64, error) {
-	const most = 1024
-	flags, events, perform := c.args[3], linux.Readable, (*transfer).receive
+	address, count, flags := c.args[1], min(uint32(c.args[2]), linux.UIO_MAXIOV), c.args[3]
+	events := linux.Readable
+	perform := (*transfer).receive
 	if sending {
-		events, perform = linux.Writable, (*transfer).send
+		events = linux.Writable
+		perform = (*transfer).send
 	}
-	headers := c.bytes(1, linux.MmsghdrSize*uint64(min(uint32(c.args[2]), most)))
+	headers := c.bytesAt(address, linux.MmsghdrSize*uint64(count))
 	for header := range slices.Chunk(headers[linux.MmsghdrSize*done:], linux.MmsghdrSize) {
 		if done > 0 && s.poll()&linux.POLLERR != 0 { // the next call reports it
 			break
 		}
 		t := c.newTransfer(s, flags|linux.MSG_DONTWAIT)
-		n, err := int64(0), t.decodeHeader(c, header, sending)
+		var n int64
+		err := t.decodeHeader(c, header, sending)
 		if err == nil {
 			n, err = perform(t, c)
 		}
@@ -292,8 +340,9 @@ func (c *call) transferBatch(s socket, sending bool, done int64) (int64, error) 
 		case err != nil:
 			return done, nil
 		}
-		binary.LittleEndian.PutUint32(header[linux.MsghdrSize:], uint32(n))
-		if done++; sending && len(t.data) > 0 { // a stream took only a part
+		linux.EncodeMessageLength(header, uint32(n))
+		done++
+		if sending && len(t.data) > 0 { // a stream took only a part
 			break
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/sockopt"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
@@ -37,7 +38,7 @@ type socketState struct {
 	net                    *network
 	family, kind, protocol int
 	inode                  uint64
-	options                [optionCount]int32
+	options                sockopt.Values
 	device                 string // of SO_BINDTODEVICE
 }
 
@@ -45,7 +46,7 @@ func (n *network) newSocketState(family, kind, protocol int) socketState {
 	n.lastInode++
 	return socketState{
 		description: description{flags: linux.O_RDWR},
-		net:         n, family: family, kind: kind, protocol: protocol, inode: n.lastInode, options: defaultOptions,
+		net:         n, family: family, kind: kind, protocol: protocol, inode: n.lastInode, options: sockopt.Defaults(),
 	}
 }
 
@@ -64,7 +65,8 @@ func (s *socketState) stat() linux.Stat {
 
 // controlQueues is ioctl for a socket that has so many bytes to read, and so many that its peer has yet to take.
 func (s *socketState) controlQueues(c *call, unread, unsent int) (int64, error) {
-	switch uint32(c.args[1]) {
+	request := uint32(c.args[1])
+	switch request {
 	case linux.FIONREAD:
 		c.putUint32(2, uint32(unread))
 	case linux.SIOCOUTQ:
@@ -94,7 +96,6 @@ var socketCalls = handlers{
 	"recvmsg":     withSocket(receiveMessage),
 	"sendmmsg":    withSocket(sendMessages),
 	"recvmmsg":    withSocket(receiveMessages),
-	"splice":      spliceDescriptors,
 }
 
 // withSocket makes a handler of a call whose first argument is a socket.
@@ -116,14 +117,16 @@ func withSocket(h func(*call, socket) (int64, error)) handler {
 const socketFlags = linux.O_NONBLOCK | linux.O_CLOEXEC
 
 func createSocket(c *call) (int64, error) {
+	flags := c.int32(1)
 	s, err := c.newSocket()
 	if err != nil {
 		return 0, err
 	}
-	return c.install(s, c.args[1]&linux.O_CLOEXEC != 0)
+	return c.install(s, flags&linux.O_CLOEXEC != 0)
 }
 
 func createSocketPair(c *call) (int64, error) {
+	flags := c.int32(1)
 	first, err := c.newSocket()
 	if err != nil {
 		return 0, err
@@ -134,16 +137,19 @@ func createSocketPair(c *call) (int64, error) {
 	}
 	b := c.net.newUnixSocket(a.kind)
 	b.flags = a.flags
-	a.peer, b.peer = b, a
-	return c.installPair(3, a, b, c.args[1]&linux.O_CLOEXEC != 0)
+	a.peer = b
+	b.peer = a
+	a.peerCredentials = c.effectiveIdentity()
+	b.peerCredentials = a.peerCredentials
+	return c.installPair(3, a, b, flags&linux.O_CLOEXEC != 0)
 }
 
 // newSocket creates a socket of the family, type and protocol in the first three arguments.
 func (c *call) newSocket() (s socket, err error) {
-	const kinds = 11
-	family, kind, protocol := int(c.int32(0)), int(c.int32(1)&^socketFlags), int(c.int32(2))
+	family, kindAndFlags, protocol := int(c.int32(0)), c.int32(1), int(c.int32(2))
+	kind := int(kindAndFlags &^ socketFlags)
 	switch {
-	case kind < 0 || kind >= kinds:
+	case kind < 0 || kind >= linux.SOCK_MAX:
 		err = linux.EINVAL
 	case family == linux.AF_INET || family == linux.AF_INET6:
 		s, err = c.newInternetSocket(family, kind, protocol)
@@ -163,7 +169,7 @@ func (c *call) newSocket() (s socket, err error) {
 		s = &netlinkSocket{socketState: c.net.newSocketState(family, kind, protocol)}
 	}
 	if err == nil {
-		s.state().flags |= uint32(c.args[1]) & linux.O_NONBLOCK
+		s.state().flags |= uint32(kindAndFlags) & linux.O_NONBLOCK
 	}
 	return s, err
 }
@@ -186,28 +192,29 @@ func (c *call) newInternetSocket(family, kind, protocol int) (s socket, err erro
 	return s, err
 }
 
-// socketName returns the struct sockaddr to which argument i points, with the next argument as its length.
-func (c *call) socketName(i int) ([]byte, error) {
-	length := uint32(c.args[i+1])
-	if length > linux.SockaddrStorageSize {
+// socketName returns the struct sockaddr at an address.
+func (c *call) socketName(address uint64, length int32) ([]byte, error) {
+	if length < 0 || length > linux.SockaddrStorageSize {
 		return nil, linux.EINVAL
 	}
-	return c.bytes(i, uint64(length)), nil
+	return c.bytesAt(address, uint64(length)), nil
 }
 
-// putSocketName stores as much of a name as fits where argument i points. The next argument points to the room, and gets the length.
-func (c *call) putSocketName(i int, name []byte) error {
-	room := int32(binary.LittleEndian.Uint32(c.bytes(i+1, 4)))
+// putSocketName stores as much of a name as fits. The int at lengthAddress has the room, and gets the whole length.
+func (c *call) putSocketName(address, lengthAddress uint64, name []byte) error {
+	length := c.bytesAt(lengthAddress, 4)
+	room := int32(binary.LittleEndian.Uint32(length))
 	if room < 0 {
 		return linux.EINVAL
 	}
-	copy(c.bytes(i, uint64(min(int(room), len(name)))), name)
-	c.putUint32(i+1, uint32(len(name)))
+	copy(c.bytesAt(address, uint64(min(int(room), len(name)))), name)
+	binary.LittleEndian.PutUint32(length, uint32(len(name)))
 	return nil
 }
 
 func bindSocket(c *call, s socket) (int64, error) {
-	name, err := c.socketName(1)
+	address, length := c.args[1], c.int32(2)
+	name, err := c.socketName(address, length)
 	if err != nil {
 		return 0, err
 	}
@@ -215,11 +222,15 @@ func bindSocket(c *call, s socket) (int64, error) {
 }
 
 func listenOnSocket(c *call, s socket) (int64, error) {
+	backlog := min(uint32(c.args[1]), linux.SOMAXCONN)
 	// Linux queues one connection more than it is asked to.
-	return 0, s.listen(int(min(uint32(c.args[1]), linux.SOMAXCONN)) + 1)
+	return 0, s.listen(int(backlog) + 1)
 }
 
+// acceptConnection is accept and accept4. It installs the socket last, so that a failure to store the peer's name
+// closes the connection and leaves no descriptor.
 func (c *call) acceptConnection(listener socket, flags uint32) (int64, error) {
+	nameAddress, lengthAddress := c.args[1], c.args[2]
 	if flags&^socketFlags != 0 {
 		return 0, linux.EINVAL
 	}
@@ -236,9 +247,9 @@ func (c *call) acceptConnection(listener socket, flags uint32) (int64, error) {
 	s.state().flags |= flags & linux.O_NONBLOCK
 	retain(s)
 	defer release(s)
-	if c.args[1] != 0 {
+	if nameAddress != 0 {
 		name, _ := s.peerName(nil) // it has one even if the connection was reset
-		if err := c.putSocketName(1, name); err != nil {
+		if err := c.putSocketName(nameAddress, lengthAddress, name); err != nil {
 			return 0, err
 		}
 	}
@@ -246,8 +257,9 @@ func (c *call) acceptConnection(listener socket, flags uint32) (int64, error) {
 }
 
 func connectSocket(c *call, s socket) (int64, error) {
-	name, err := c.socketName(1)
-	if err != nil || len(name) < 2 {
+	address, length := c.args[1], c.int32(2)
+	name, err := c.socketName(address, length)
+	if err != nil || len(name) < linux.FamilySize {
 		return 0, linux.EINVAL
 	}
 	return s.connect(c, name)
@@ -261,12 +273,16 @@ func shutDownSocket(c *call, s socket) (int64, error) {
 	return 0, s.shutdown(how != linux.SHUT_WR, how != linux.SHUT_RD)
 }
 
-func getSocketName(c *call, s socket) (int64, error) { return 0, c.putSocketName(1, s.localName(nil)) }
+func getSocketName(c *call, s socket) (int64, error) {
+	nameAddress, lengthAddress := c.args[1], c.args[2]
+	return 0, c.putSocketName(nameAddress, lengthAddress, s.localName(nil))
+}
 
 func getPeerName(c *call, s socket) (int64, error) {
+	nameAddress, lengthAddress := c.args[1], c.args[2]
 	name, err := s.peerName(nil)
 	if err != nil {
 		return 0, err
 	}
-	return 0, c.putSocketName(1, name)
+	return 0, c.putSocketName(nameAddress, lengthAddress, name)
 }

@@ -1,10 +1,11 @@
 package kernel
 
 import (
-	"encoding/binary"
+	"math"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/sockopt"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/tcp"
 )
@@ -28,14 +29,14 @@ func (n *network) newTCPSocket(family int) *tcpSocket {
 
 func (s *tcpSocket) connOptions() tcp.Options {
 	return tcp.Options{
-		KeepAlive:    s.isSet(optionKeepAlive),
-		KeepIdle:     time.Duration(s.options[optionKeepIdle]) * time.Second,
-		KeepInterval: time.Duration(s.options[optionKeepInterval]) * time.Second,
-		KeepCount:    int(s.options[optionKeepCount]),
-		UserTimeout:  time.Duration(s.options[optionUserTimeout]) * time.Millisecond,
-		ResetOnClose: s.isSet(optionLinger) && !s.isSet(optionLingerSeconds),
-		SendBuffer:   int(s.options[optionSendBuffer]),
-		RecvBuffer:   int(s.options[optionRecvBuffer]),
+		KeepAlive:    s.isSet(sockopt.KeepAlive),
+		KeepIdle:     time.Duration(s.options[sockopt.KeepIdle]) * time.Second,
+		KeepInterval: time.Duration(s.options[sockopt.KeepInterval]) * time.Second,
+		KeepCount:    int(s.options[sockopt.KeepCount]),
+		UserTimeout:  time.Duration(s.options[sockopt.UserTimeout]) * time.Millisecond,
+		ResetOnClose: s.isSet(sockopt.Linger) && !s.isSet(sockopt.LingerSeconds),
+		SendBuffer:   int(s.options[sockopt.SendBuffer]),
+		RecvBuffer:   int(s.options[sockopt.RecvBuffer]),
 	}
 }
 
@@ -57,10 +58,12 @@ func (s *tcpSocket) bind(name []byte) error {
 	case s.local.IsBound() || s.conn != nil:
 		return linux.EINVAL
 	}
-	if s.local.Addr = a; a.Port == 0 && s.isSet(optionBindNoPort) {
+	s.local.Addr = a
+	if a.Port == 0 && s.isSet(sockopt.BindNoPort) {
 		return nil
 	}
-	if err = s.net.tcp.Bind(&s.local); err != nil {
+	err = s.net.tcp.Bind(&s.local)
+	if err != nil {
 		s.local.Addr = inet.Addr{IP: s.wildcard()}
 	}
 	return err
@@ -93,15 +96,19 @@ func (s *tcpSocket) accept() (socket, error) {
 		return nil, linux.EAGAIN
 	}
 	accepted := s.net.newTCPSocket(s.family)
-	accepted.conn, accepted.connected = conn, true
-	accepted.options, accepted.readTimeout, accepted.writeTimeout = s.options, s.readTimeout, s.writeTimeout
+	accepted.conn = conn
+	accepted.connected = true
+	accepted.options = s.options
+	accepted.readTimeout = s.readTimeout
+	accepted.writeTimeout = s.writeTimeout
 	s.net.machine.ReportEvent("accept", "")
 	return accepted, nil
 }
 
+// connect starts a handshake, or joins the one in progress, as a call does that is restarted after a signal.
 func (s *tcpSocket) connect(c *call, name []byte) (int64, error) {
 	switch {
-	case familyOf(name) == linux.AF_UNSPEC:
+	case linux.DecodeFamily(name) == linux.AF_UNSPEC:
 		s.disconnect()
 		return 0, nil
 	case s.listener != nil || s.connected:
@@ -118,13 +125,15 @@ func (s *tcpSocket) connect(c *call, name []byte) (int64, error) {
 	return s.finishConnect(c, linux.EINPROGRESS)
 }
 
+// dial sends the first packet. On loopback the whole handshake happens here.
 func (s *tcpSocket) dial(name []byte) error {
 	to, err := decodeAddr(s.family, name)
 	if err != nil {
 		return err
 	}
 	from := s.local
-	if from.IP, to.IP, err = s.route(s.local.IP, to.IP); err != nil {
+	from.IP, to.IP, err = s.route(s.local.IP, to.IP)
+	if err != nil {
 		return err
 	}
 	node, found := s.net.host.Find(to.IP)
@@ -156,7 +165,8 @@ func (s *tcpSocket) finishConnect(c *call, pending linux.Errno) (int64, error) {
 		return 0, nil
 	}
 	err := s.conn.TakeError()
-	if s.disconnect(); err == nil {
+	s.disconnect()
+	if err == nil {
 		err = linux.ECONNABORTED
 	}
 	return 0, err
@@ -179,7 +189,10 @@ func (s *tcpSocket) disconnect() {
 		s.conn.SetOptions(tcp.Options{ResetOnClose: true})
 		s.conn.Close()
 	}
-	s.listener, s.conn, s.connected, s.dialling = nil, nil, false, false
+	s.listener = nil
+	s.conn = nil
+	s.connected = false
+	s.dialling = false
 }
 
 func (s *tcpSocket) shutdown(reading, writing bool) error {
@@ -215,10 +228,10 @@ func (s *tcpSocket) close() {
 
 // linger ends a call that has closed a descriptor of the socket. With SO_LINGER, it waits until the peer has all the data.
 func (s *tcpSocket) linger(c *call) (int64, error) {
-	if s.references > 0 || s.conn == nil || !s.isSet(optionLinger) {
+	if s.references > 0 || s.conn == nil || !s.isSet(sockopt.Linger) {
 		return 0, nil
 	}
-	deadline := c.Monotonic() + time.Duration(s.options[optionLingerSeconds])*time.Second
+	deadline := c.Monotonic() + time.Duration(s.options[sockopt.LingerSeconds])*time.Second
 	return c.awaitUntil(deadline, finishedEarly, func() bool { return s.conn.Failure() != nil || s.conn.Info().EndAcked }, returnZero)
 }
 
@@ -233,7 +246,8 @@ func (s *tcpSocket) peerName(b []byte) ([]byte, error) {
 	if s.conn == nil {
 		return nil, linux.ENOTCONN
 	}
-	if b = appendAddr(b, s.family, s.conn.Remote()); s.conn.IsConnecting() || s.conn.IsFinished() {
+	b = appendAddr(b, s.family, s.conn.Remote())
+	if s.conn.IsConnecting() || s.conn.IsFinished() {
 		return b, linux.ENOTCONN
 	}
 	return b, nil
@@ -273,7 +287,8 @@ func (s *tcpSocket) write(b []byte) (int, error) {
 	if s.conn == nil {
 		return 0, linux.EPIPE
 	}
-	if s.maybeNoteContact(); s.conn.Peer() == s.net.host.ID {
+	s.maybeNoteContact()
+	if s.conn.Peer() == s.net.host.ID {
 		s.net.chargeLoopback()
 	}
 	return s.conn.Write(b)
@@ -289,6 +304,7 @@ func (s *tcpSocket) takeError() error {
 	return s.conn.TakeError()
 }
 
+// poll reports POLLHUP once both directions are closed, and for a socket that was never connected.
 func (s *tcpSocket) poll() (events linux.Events) {
 	conn := s.conn
 	switch {
@@ -307,7 +323,8 @@ func (s *tcpSocket) poll() (events linux.Events) {
 		events |= linux.POLLOUT
 	}
 	if conn.IsReadClosed() {
-		if events |= linux.POLLRDHUP; conn.IsWriteClosed() {
+		events |= linux.POLLRDHUP
+		if conn.IsWriteClosed() {
 			events |= linux.POLLHUP
 		}
 	}
@@ -315,6 +332,42 @@ func (s *tcpSocket) poll() (events linux.Events) {
 		events |= linux.POLLERR
 	}
 	return events
+}
+
+func (s *tcpSocket) countArrivals() uint64 {
+	switch {
+	case s.conn != nil:
+		return s.conn.BytesReceived()
+	case s.listener != nil:
+		return s.listener.Arrivals
+	}
+	return 0
+}
+
+// describeState returns the state, the timers and the byte counts for TCP_INFO.
+func (s *tcpSocket) describeState() linux.TCPInfo {
+	const segment, congestionWindow = 1448, 10 // Linux's initial values on Ethernet
+	switch {
+	case s.listener != nil:
+		return linux.TCPInfo{State: linux.TCP_LISTEN, Unacked: uint32(s.listener.Pending()), Sacked: uint32(s.listener.Backlog - 1)}
+	case s.conn == nil:
+		return linux.TCPInfo{State: linux.TCP_CLOSE}
+	}
+	info := s.conn.Info()
+	return linux.TCPInfo{
+		State:            stateOf(s.conn),
+		Retransmits:      uint8(min(info.Retries, math.MaxUint8)),
+		RTO:              uint32(info.RTO.Microseconds()),
+		SendMSS:          segment,
+		ReceiveMSS:       segment,
+		Unacked:          uint32((s.conn.Unacked() + segment - 1) / segment),
+		RTT:              uint32(max(info.RTT, loopbackCost).Microseconds()),
+		RTTVar:           uint32(info.RTTVar.Microseconds()),
+		CongestionWindow: congestionWindow,
+		TotalRetransmits: uint32(info.Retransmitted),
+		BytesAcked:       info.BytesAcked,
+		BytesReceived:    s.conn.BytesReceived(),
+	}
 }
 
 func (s *tcpSocket) ioctl(c *call) (int64, error) {
@@ -325,35 +378,6 @@ func (s *tcpSocket) ioctl(c *call) (int64, error) {
 		return 0, linux.EINVAL
 	}
 	return s.controlQueues(c, 0, 0)
-}
-
-// encodeInfo returns a struct tcp_info with the state, the timers and the byte counts.
-func (s *tcpSocket) encodeInfo() []byte {
-	const segment, congestionWindow = 1448, 10
-	b := make([]byte, linux.TCPInfoSize)
-	put := func(offset int, v int64) { binary.LittleEndian.PutUint32(b[offset:], uint32(v)) }
-	switch {
-	case s.listener != nil:
-		b[0] = linux.TCP_LISTEN
-		put(24, int64(s.listener.Pending()))
-		put(28, int64(s.listener.Backlog-1))
-	case s.conn == nil:
-		b[0] = linux.TCP_CLOSE
-	default:
-		info := s.conn.Info()
-		b[0], b[2] = stateOf(s.conn), byte(min(info.Retries, 255))
-		put(8, info.RTO.Microseconds())
-		put(16, segment)
-		put(20, segment)
-		put(24, int64(s.conn.Unacked()+segment-1)/segment)
-		put(68, max(info.RTT, loopbackCost).Microseconds())
-		put(72, info.RTTVar.Microseconds())
-		put(80, congestionWindow)
-		put(100, int64(info.Retransmitted))
-		binary.LittleEndian.PutUint64(b[120:], info.BytesAcked)
-		binary.LittleEndian.PutUint64(b[128:], info.BytesReceived)
-	}
-	return b
 }
 
 func stateOf(conn *tcp.Conn) byte {

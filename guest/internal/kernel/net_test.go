@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/sockopt"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -55,7 +56,7 @@ func sockaddr(ip inet.IP, port uint16) []byte {
 }
 
 func (n netNode) listenAt(name []byte) *tcpSocket {
-	s := n.net.newTCPSocket(familyOf(name))
+	s := n.net.newTCPSocket(linux.DecodeFamily(name))
 	require.NoError(n.t, s.bind(name))
 	require.NoError(n.t, s.listen(8))
 	_, err := n.install(s, false)
@@ -64,7 +65,7 @@ func (n netNode) listenAt(name []byte) *tcpSocket {
 }
 
 func (n netNode) dial(name []byte) linux.Errno {
-	s := n.net.newTCPSocket(familyOf(name))
+	s := n.net.newTCPSocket(linux.DecodeFamily(name))
 	if err := s.dial(name); err != nil {
 		return errnoOf(err)
 	}
@@ -73,7 +74,7 @@ func (n netNode) dial(name []byte) linux.Errno {
 }
 
 func (n netNode) bindUDP(name []byte) *udpSocket {
-	s := n.net.newUDPSocket(familyOf(name))
+	s := n.net.newUDPSocket(linux.DecodeFamily(name))
 	require.NoError(n.t, s.bind(name))
 	return s
 }
@@ -125,7 +126,7 @@ func TestDatagramsBetweenNodes(t *testing.T) {
 		return func(n netNode) {
 			s, local := n.bindUDP(sockaddr(inet.Any4, 7)), n.bindUDP(sockaddr(inet.Loopback4, 8))
 			if joins {
-				require.NoError(t, s.changeMembership(ipLevel(linux.IP_ADD_MEMBERSHIP), inet.Any4.Append4(group.Append4(nil))))
+				require.NoError(t, s.changeMembership(sockopt.IP(linux.IP_ADD_MEMBERSHIP), inet.Any4.Append4(group.Append4(nil))))
 			}
 			n.IdleFor(time.Second)
 			assert.ElementsMatch(t, want, readDatagrams(s))
@@ -139,7 +140,7 @@ func TestDatagramsBetweenNodes(t *testing.T) {
 		require.NoError(t, n.sendDatagram(s, sockaddr(first, 8), "to loopback"))
 		require.NoError(t, n.sendDatagram(s, sockaddr(group, 7), "group"))
 		require.Equal(t, linux.EACCES, n.sendDatagram(s, sockaddr(inet.Broadcast, 7), "forbidden"))
-		s.options[optionBroadcast] = 1
+		s.options[sockopt.Broadcast] = 1
 		require.NoError(t, n.sendDatagram(s, sockaddr(inet.Broadcast, 7), "all"))
 		require.Equal(t, linux.EINVAL, n.sendDatagram(n.bindUDP(sockaddr(inet.Loopback4, 0)), sockaddr(first, 7), "from loopback"))
 	})
@@ -170,7 +171,7 @@ func TestSocketsInFlightCloseWithTheirProcess(t *testing.T) {
 		require.NoError(t, s.bind(name))
 		number, err := n.install(s, false)
 		require.NoError(t, err)
-		_, err = s.send(&message{name: name, control: appendControl(nil, linux.SOL_SOCKET, linux.SCM_RIGHTS, appendUint32s(nil, uint32(number)))})
+		_, err = s.send(&message{name: name, control: linux.AppendControl(nil, linux.SOL_SOCKET, linux.SCM_RIGHTS, linux.Append(nil, uint32(number)))})
 		require.NoError(t, err)
 		n.Close()
 		assert.Empty(t, n.net.unixNames)

@@ -1,12 +1,18 @@
 package kernel
 
 import (
+	"math"
+
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/dns"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/netdev"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/sockopt"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/udp"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
+// udpSocket adds Linux's rules for names, routes and shutdown to a socket of package udp.
 type udpSocket struct {
 	socketState
 	inner *udp.Socket
@@ -17,13 +23,14 @@ type udpSocket struct {
 
 func (n *network) newUDPSocket(family int) *udpSocket {
 	s := &udpSocket{socketState: n.newSocketState(family, linux.SOCK_DGRAM, linux.IPPROTO_UDP), inner: n.udp.NewSocket()}
-	s.bound.IP, s.inner.Local.IP = s.wildcard(), s.wildcard()
+	s.bound.IP = s.wildcard()
+	s.inner.Local.IP = s.wildcard()
 	return s
 }
 
 func (s *udpSocket) applyOptions() {
 	s.copySharingOptions(&s.inner.Local)
-	s.inner.RecvBuffer = s.bufferSize(optionRecvBuffer)
+	s.inner.RecvBuffer = s.bufferSize(sockopt.RecvBuffer)
 }
 
 func (s *udpSocket) bind(name []byte) error {
@@ -52,18 +59,21 @@ func (s *udpSocket) maybeAutobind() error {
 
 // decodeRemoteAddr also takes an IPv4 address for an IPv6 socket.
 func (s *udpSocket) decodeRemoteAddr(name []byte) (inet.Addr, error) {
-	if familyOf(name) == linux.AF_INET {
+	if linux.DecodeFamily(name) == linux.AF_INET {
 		return decodeAddr(linux.AF_INET, name)
 	}
 	return decodeAddr(s.family, name)
 }
 
+// connect sets or clears the only peer, and sends nothing. It also fixes the source address, which resolvers read to
+// sort their results.
 func (s *udpSocket) connect(_ *call, name []byte) (int64, error) {
-	if familyOf(name) == linux.AF_UNSPEC {
+	if linux.DecodeFamily(name) == linux.AF_UNSPEC {
 		if s.bound.Port == 0 {
 			s.inner.Unbind()
 		}
-		s.inner.Local.Addr, s.inner.Remote = s.bound, inet.Addr{}
+		s.inner.Local.Addr = s.bound
+		s.inner.Remote = inet.Addr{}
 		return 0, nil
 	}
 	to, err := s.decodeRemoteAddr(name)
@@ -77,7 +87,8 @@ func (s *udpSocket) connect(_ *call, name []byte) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if s.inner.Remote = to; s.bound.IP.IsAny() {
+	s.inner.Remote = to
+	if s.bound.IP.IsAny() {
 		s.inner.Local.IP = source
 	}
 	return 0, nil
@@ -85,14 +96,16 @@ func (s *udpSocket) connect(_ *call, name []byte) (int64, error) {
 
 // routeDatagram resolves a wildcard destination, and returns the source address.
 func (s *udpSocket) routeDatagram(bound inet.IP, to *inet.Addr) (source inet.IP, err error) {
-	if source, to.IP, err = s.route(bound, to.IP); err == nil && to.IP.IsBroadcast() && !s.isSet(optionBroadcast) {
+	source, to.IP, err = s.route(bound, to.IP)
+	if err == nil && to.IP.IsBroadcast() && !s.isSet(sockopt.Broadcast) {
 		err = linux.EACCES
 	}
 	return source, err
 }
 
 func (s *udpSocket) shutdown(reading, writing bool) error {
-	s.readClosed, s.writeClosed = s.readClosed || reading, s.writeClosed || writing
+	s.readClosed = s.readClosed || reading
+	s.writeClosed = s.writeClosed || writing
 	if !s.inner.IsConnected() {
 		return linux.ENOTCONN // and yet it takes effect
 	}
@@ -112,16 +125,18 @@ func (s *udpSocket) peerName(b []byte) ([]byte, error) {
 
 func (s *udpSocket) write(b []byte) (int, error) { return s.send(&message{data: b}) }
 
+// send never blocks. As on Linux, it binds the socket even if it then fails, and a pending error precedes EPIPE.
 func (s *udpSocket) send(m *message) (n int, err error) {
 	if err := s.maybeAutobind(); err != nil {
 		return 0, err
 	}
 	to := s.inner.Remote
 	switch {
-	case len(m.data) > 1<<16-1:
+	case len(m.data) > math.MaxUint16:
 		return 0, linux.EMSGSIZE
 	case m.name != nil:
-		if to, err = s.decodeRemoteAddr(m.name); err == nil && to.Port == 0 {
+		to, err = s.decodeRemoteAddr(m.name)
+		if err == nil && to.Port == 0 {
 			err = linux.EINVAL
 		}
 	case !s.inner.IsConnected():
@@ -134,7 +149,8 @@ func (s *udpSocket) send(m *message) (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if source, err = s.routeDatagram(source, &to); err != nil {
+	source, err = s.routeDatagram(source, &to)
+	if err != nil {
 		return 0, err
 	}
 	if s.writeClosed && !s.inner.HasError() {
@@ -149,14 +165,12 @@ func (s *udpSocket) send(m *message) (n int, err error) {
 // chooseSource returns the address that IP_PKTINFO or IPV6_PKTINFO asks for, or else the socket's.
 func (s *udpSocket) chooseSource(control []byte) (inet.IP, error) {
 	source := s.inner.Local.IP
-	err := forEachControl(control, func(level, kind uint32, data []byte) error {
-		var asked inet.IP
-		switch {
-		case level == linux.IPPROTO_IP && kind == linux.IP_PKTINFO && len(data) >= 12:
-			asked = inet.FromBytes(data[4:8])
-		case level == linux.IPPROTO_IPV6 && kind == linux.IPV6_PKTINFO && len(data) >= 20:
-			asked = inet.FromBytes(data[:16])
+	err := linux.ForEachControl(control, func(level, kind uint32, data []byte) error {
+		info, ok := linux.DecodePktinfo(level, kind, data)
+		if !ok {
+			return nil
 		}
+		asked := inet.FromBytes(info.Local)
 		switch {
 		case asked.IsAny():
 		case !s.net.host.IsLocal(asked):
@@ -169,8 +183,10 @@ func (s *udpSocket) chooseSource(control []byte) (inet.IP, error) {
 	return source, err
 }
 
+// transmit sends a datagram to the nodes that have its destination, or answers it as the name server.
 func (s *udpSocket) transmit(source inet.IP, to inet.Addr, data []byte) error {
-	host, from := &s.net.host, inet.Addr{IP: source, Port: s.inner.Local.Port}
+	host := &s.net.host
+	from := inet.Addr{IP: source, Port: s.inner.Local.Port}
 	node, found := host.Find(to.IP)
 	switch {
 	case to.IP.IsMulticast() || to.IP.IsBroadcast():
@@ -180,7 +196,7 @@ func (s *udpSocket) transmit(source inet.IP, to inet.Addr, data []byte) error {
 	case node != host.ID:
 	case to == nameServer && !s.net.udp.HasReceiver(to, from):
 		s.net.chargeLoopback()
-		if reply := s.net.machine.answerQuery(data); reply != nil {
+		if reply := dns.Answer(data, s.net.machine.config.Aliases); reply != nil {
 			s.net.udp.Receive(node, &udp.Datagram{From: to, To: from, Data: reply})
 		}
 		return nil
@@ -192,9 +208,9 @@ func (s *udpSocket) transmit(source inet.IP, to inet.Addr, data []byte) error {
 
 // findAudience returns the nodes that a broadcast or multicast reaches.
 func (s *udpSocket) findAudience(source, to inet.IP) (nodes []sim.NodeID) {
-	loop := optionMulticastLoop6
+	loop := sockopt.MulticastLoop6
 	if to.Is4() {
-		loop = optionMulticastLoop4
+		loop = sockopt.MulticastLoop4
 	}
 	if to.IsBroadcast() || source.IsLoopback() || s.isSet(loop) {
 		nodes = append(nodes, s.net.host.ID)
@@ -216,25 +232,27 @@ func (s *udpSocket) read(b []byte) (int, error) {
 	return copy(b, d.Data), nil
 }
 
+// receive returns a datagram with its source, and with its destination if an option asks for that.
 func (s *udpSocket) receive(m *message) (int, error) {
 	d, err := s.nextDatagram(m.peeks())
 	if d == nil {
 		return 0, err
 	}
 	m.name = appendAddr(m.name, s.family, d.From)
-	index := uint32(ethernetIndex)
+	index := uint32(netdev.EthernetIndex)
 	if d.To.IP.IsLoopback() {
-		index = loopbackIndex
+		index = netdev.LoopbackIndex
 	}
-	if s.isSet(optionPacketInfo6) {
-		m.control = appendControl(m.control, linux.IPPROTO_IPV6, linux.IPV6_PKTINFO, appendUint32s(d.To.IP.Append16(nil), index))
+	if s.isSet(sockopt.PacketInfo6) {
+		m.control = linux.Pktinfo{Interface: index, Local: d.To.IP.Append16(nil)}.AppendControl(m.control)
 	}
-	if s.isSet(optionPacketInfo4) && d.To.IP.Is4() {
+	if s.isSet(sockopt.PacketInfo4) && d.To.IP.Is4() {
 		local := d.To.IP
 		if !s.net.host.IsLocal(local) {
 			local = s.net.host.Source(local)
 		}
-		m.control = appendControl(m.control, linux.IPPROTO_IP, linux.IP_PKTINFO, d.To.IP.Append4(local.Append4(appendUint32s(nil, index))))
+		info := linux.Pktinfo{Interface: index, Local: local.Append4(nil), Destination: d.To.IP.Append4(nil)}
+		m.control = info.AppendControl(m.control)
 	}
 	return m.fill(d.Data), nil
 }
@@ -275,6 +293,8 @@ func (s *udpSocket) poll() linux.Events {
 	return events
 }
 
+func (s *udpSocket) countArrivals() uint64 { return s.inner.Arrivals }
+
 func shutdownEvents(readClosed, writeClosed bool) linux.Events {
 	switch {
 	case !readClosed:
@@ -293,22 +313,25 @@ func (s *udpSocket) ioctl(c *call) (int64, error) {
 }
 
 // changeMembership joins or leaves the group in a struct ip_mreq, ipv6_mreq or group_req, on all interfaces.
-func (s *udpSocket) changeMembership(key optionKey, value []byte) error {
+func (s *udpSocket) changeMembership(key sockopt.Key, value []byte) error {
 	var group inet.IP
 	switch {
-	case key.name == linux.MCAST_JOIN_GROUP || key.name == linux.MCAST_LEAVE_GROUP:
-		name := value[min(8, len(value)):]
-		a, _ := decodeAddr(familyOf(name), name) // the zero address is no group
+	case key.Name == linux.MCAST_JOIN_GROUP || key.Name == linux.MCAST_LEAVE_GROUP:
+		request, _ := linux.Decode[linux.GroupReq](value)
+		name := request.Group[:]
+		a, _ := decodeAddr(linux.DecodeFamily(name), name)
 		group = a.IP
-	case key.level == linux.IPPROTO_IP && len(value) >= 8:
-		group = inet.FromBytes(value[:4])
-	case len(value) >= 20:
-		group = inet.FromBytes(value[:16])
+	case key.Level == linux.IPPROTO_IP:
+		request, _ := linux.Decode[linux.IPMreq](value)
+		group = inet.FromBytes(request.Group[:])
+	default:
+		request, _ := linux.Decode[linux.IPv6Mreq](value)
+		group = inet.FromBytes(request.Group[:])
 	}
 	switch {
-	case !group.IsMulticast():
+	case !group.IsMulticast(): // also if the value was too short
 		return linux.EINVAL
-	case key.name == linux.IP_ADD_MEMBERSHIP || key.name == linux.IPV6_JOIN_GROUP || key.name == linux.MCAST_JOIN_GROUP:
+	case key.Name == linux.IP_ADD_MEMBERSHIP || key.Name == linux.IPV6_JOIN_GROUP || key.Name == linux.MCAST_JOIN_GROUP:
 		return s.inner.Join(group)
 	}
 	return s.inner.Leave(group)

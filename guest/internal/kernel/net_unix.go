@@ -2,10 +2,13 @@ package kernel
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/sockopt"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
@@ -15,14 +18,19 @@ type unixSocket struct {
 	path []byte   // sun_path as getsockname returns it; nil if the socket is unnamed
 	name unixName // its key in unixNames, if it is bound itself
 
-	peer    *unixSocket // may be closed
-	backlog int         // 0 unless it listens
-	pending []*unixSocket
+	peer     *unixSocket   // may be closed
+	backlog  int           // 0 unless it listens
+	pending  []*unixSocket // connections that wait for accept; they have no references
+	listener *unixSocket   // has the socket in pending; nil once it is accepted
+
+	// peerCredentials are those of the peer's call of connect, listen or socketpair. A listener has its own.
+	peerCredentials linux.Ucred
 
 	queue    []unixPacket
+	arrivals uint64      // packets and connections so far
 	inFlight int         // the cost of its packets in other sockets' queues
 	stalled  *unixSocket // the receiver whose full queue has refused its latest datagram
-	err      error
+	err      error       // not yet reported
 
 	readClosed, writeClosed, closed bool
 }
@@ -35,21 +43,31 @@ type unixName struct {
 }
 
 type unixPacket struct {
+	ancillary
 	data   []byte
-	rights []file // with a reference each
 	sender *unixSocket
 	cost   int // to the sender's buffer
 }
 
+// ancillary is the content of a packet's control messages.
+type ancillary struct {
+	rights      []file // with a reference each while they are queued
+	credentials linux.Ucred
+}
+
+// noCredentials are reported for a socket without a local peer.
+var noCredentials = linux.Ucred{UID: math.MaxUint32, GID: math.MaxUint32}
+
 const (
-	unixPacketOverhead = 768
-	unixStreamChunk    = 32 << 10
-	unixDatagramQueue  = 512 // net.unix.max_dgram_qlen, as systemd sets it
-	mostRights         = 253
+	unixPacketOverhead  = 768
+	unixStreamChunk     = 32 << 10
+	unixDatagramQueue   = 512 // net.unix.max_dgram_qlen, as systemd sets it
+	unixDatagramReserve = 32  // of the send buffer, which a datagram cannot use
+	maxRights           = 253
 )
 
 func (n *network) newUnixSocket(kind int) *unixSocket {
-	return &unixSocket{socketState: n.newSocketState(linux.AF_UNIX, kind, 0)}
+	return &unixSocket{socketState: n.newSocketState(linux.AF_UNIX, kind, 0), peerCredentials: noCredentials}
 }
 
 func (s *unixSocket) isDatagram() bool  { return s.kind == linux.SOCK_DGRAM }
@@ -57,18 +75,19 @@ func (s *unixSocket) isListening() bool { return s.backlog > 0 }
 
 // decodeUnixPath returns an abstract name with its leading NUL, or a path without its trailing one.
 func decodeUnixPath(name []byte) (string, error) {
-	if len(name) <= 2 || len(name) > linux.SockaddrUnSize || familyOf(name) != linux.AF_UNIX {
+	if len(name) <= linux.FamilySize || len(name) > linux.SockaddrUnSize || linux.DecodeFamily(name) != linux.AF_UNIX {
 		return "", linux.EINVAL
 	}
-	path := name[2:]
+	path := name[linux.FamilySize:]
 	if path[0] != 0 {
 		path, _, _ = bytes.Cut(path, []byte{0})
 	}
 	return string(path), nil
 }
 
+// bind creates the socket's file, which outlives it, or takes an abstract name. An empty name picks a free one.
 func (s *unixSocket) bind(name []byte) error {
-	if len(name) == 2 && familyOf(name) == linux.AF_UNIX {
+	if len(name) == linux.FamilySize && linux.DecodeFamily(name) == linux.AF_UNIX {
 		s.maybeAutobind()
 		return nil
 	}
@@ -88,7 +107,8 @@ func (s *unixSocket) bind(name []byte) error {
 	if err != nil {
 		return err
 	}
-	s.path, s.name = append([]byte(path), 0), unixName{inode: inode}
+	s.path = append([]byte(path), 0)
+	s.name = unixName{inode: inode}
 	s.net.unixNames[s.name] = s
 	return nil
 }
@@ -98,7 +118,9 @@ func (s *unixSocket) bindAbstract(path string) error {
 	if s.net.unixNames[name] != nil {
 		return linux.EADDRINUSE
 	}
-	s.path, s.name, s.net.unixNames[name] = []byte(path), name, s
+	s.path = []byte(path)
+	s.name = name
+	s.net.unixNames[name] = s
 	return nil
 }
 
@@ -117,7 +139,8 @@ func (s *unixSocket) findSocket(name []byte) (*unixSocket, error) {
 	key := unixName{abstract: path, kind: s.kind}
 	if path[0] != 0 {
 		key = unixName{}
-		if key.inode, err = s.net.machine.current.findSocketFile(path); err != nil {
+		key.inode, err = s.net.machine.current.findSocketFile(path)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -139,6 +162,7 @@ func (s *unixSocket) listen(backlog int) error {
 		return linux.EINVAL
 	}
 	s.backlog = backlog
+	s.peerCredentials = s.net.machine.current.effectiveIdentity()
 	return nil
 }
 
@@ -152,17 +176,20 @@ func (s *unixSocket) accept() (socket, error) {
 		return nil, linux.EAGAIN
 	}
 	accepted := s.pending[0]
-	s.pending[0], s.pending = nil, s.pending[1:]
+	accepted.listener = nil
+	s.pending[0] = nil
+	s.pending = s.pending[1:]
 	return accepted, nil
 }
 
+// connect needs no handshake: it creates the other end at once, and blocks only while the listener's queue is full.
 func (s *unixSocket) connect(c *call, name []byte) (int64, error) {
-	if s.isDatagram() && familyOf(name) == linux.AF_UNSPEC {
+	if s.isDatagram() && linux.DecodeFamily(name) == linux.AF_UNSPEC {
 		s.peer = nil
 		return 0, nil
 	}
 	other, err := s.findSocket(name)
-	if s.isSet(optionPassCred) {
+	if s.isSet(sockopt.PassCred) {
 		s.maybeAutobind()
 	}
 	switch {
@@ -186,22 +213,31 @@ func (s *unixSocket) connect(c *call, name []byte) (int64, error) {
 		return c.awaitCondition(s, s.writeTimeout, hasRoom, func(c *call) (int64, error) { return s.connect(c, name) })
 	}
 	accepted := s.net.newUnixSocket(s.kind)
-	accepted.path, accepted.options[optionPassCred] = other.path, other.options[optionPassCred]
-	s.peer, accepted.peer = accepted, s
+	accepted.path = other.path
+	accepted.options[sockopt.PassCred] = other.options[sockopt.PassCred]
+	s.peer = accepted
+	accepted.peer = s
+	s.peerCredentials = other.peerCredentials
+	accepted.peerCredentials = c.effectiveIdentity()
+	accepted.listener = other
 	other.pending = append(other.pending, accepted)
+	other.arrivals++
 	return 0, nil
 }
 
 func (s *unixSocket) acceptsFrom(sender *unixSocket) bool { return s.peer == nil || s.peer == sender }
 
 func (s *unixSocket) shutdown(reading, writing bool) error {
-	s.readClosed, s.writeClosed = s.readClosed || reading, s.writeClosed || writing
+	s.readClosed = s.readClosed || reading
+	s.writeClosed = s.writeClosed || writing
 	if peer := s.peer; peer != nil && !s.isDatagram() {
-		peer.readClosed, peer.writeClosed = peer.readClosed || writing, peer.writeClosed || reading
+		peer.readClosed = peer.readClosed || writing
+		peer.writeClosed = peer.writeClosed || reading
 	}
 	return nil
 }
 
+// close resets the peers whose data or connection will never be read.
 func (s *unixSocket) close() {
 	if s.net.unixNames[s.name] == s {
 		delete(s.net.unixNames, s.name)
@@ -216,9 +252,6 @@ func (s *unixSocket) close() {
 		accepted.close()
 	}
 	s.pending = nil
-	if i := slices.Index(s.net.carriers, s); i >= 0 {
-		s.net.carriers = slices.Delete(s.net.carriers, i, i+1)
-	}
 	s.discardQueue()
 }
 
@@ -228,19 +261,44 @@ func (s *unixSocket) discardQueue() {
 	}
 }
 
-// closeFilesInFlight closes the files that only the queues of Unix sockets still refer to, in cycles, once their process has ended.
-func (n *network) closeFilesInFlight() {
-	for len(n.carriers) > 0 {
-		s := n.carriers[0]
-		n.carriers = n.carriers[1:]
+// collectFilesInFlight closes the files that no process can receive any more, since only cycles of queued sockets refer to them.
+//
+// It suspects all sockets with queued files, and clears those that have a reference from outside the suspects' queues, until none has.
+func (n *network) collectFilesInFlight() {
+	n.carriers = slices.DeleteFunc(n.carriers, func(s *unixSocket) bool {
+		return !slices.ContainsFunc(s.queue, func(p unixPacket) bool { return p.rights != nil })
+	})
+	suspects := slices.Clone(n.carriers)
+	for before := 0; len(suspects) != before; {
+		before = len(suspects)
+		queued := countQueuedFiles(suspects)
+		suspects = slices.DeleteFunc(suspects, func(s *unixSocket) bool {
+			holder := cmp.Or(s.listener, s)
+			return holder.references > queued[holder]
+		})
+	}
+	for _, s := range suspects {
 		s.discardQueue()
 	}
+}
+
+func countQueuedFiles(sockets []*unixSocket) map[file]int {
+	counts := map[file]int{}
+	for _, s := range sockets {
+		for _, p := range s.queue {
+			for _, f := range p.rights {
+				counts[f]++
+			}
+		}
+	}
+	return counts
 }
 
 // dequeue drops the first packet, and returns its rights.
 func (s *unixSocket) dequeue() []file {
 	p := s.queue[0]
-	s.queue[0], s.queue = unixPacket{}, s.queue[1:]
+	s.queue[0] = unixPacket{}
+	s.queue = s.queue[1:]
 	p.sender.inFlight -= p.cost
 	return p.rights
 }
@@ -264,19 +322,20 @@ func (s *unixSocket) takeError() error {
 
 func (s *unixSocket) write(b []byte) (int, error) { return s.send(&message{data: b}) }
 
+// send queues a whole datagram or record, or as much of a stream as the buffer takes.
 func (s *unixSocket) send(m *message) (int, error) {
-	rights, err := s.decodeRights(m.control)
+	control, err := s.net.machine.current.decodeAncillary(m.control)
 	if err != nil {
 		return 0, err
 	}
 	if s.kind == linux.SOCK_STREAM {
-		return s.sendStream(m, rights)
+		return s.sendStream(m, control)
 	}
 	to, err := s.findReceiver(m.name)
 	switch {
 	case err != nil:
 		return 0, err
-	case len(m.data) > s.bufferSize(optionSendBuffer)-32:
+	case len(m.data) > s.bufferSize(sockopt.SendBuffer)-unixDatagramReserve:
 		return 0, linux.EMSGSIZE
 	case s.writeClosed:
 		return 0, linux.EPIPE
@@ -288,16 +347,17 @@ func (s *unixSocket) send(m *message) (int, error) {
 	case to.readClosed:
 		return 0, linux.EPIPE
 	}
-	if s.stalled = nil; to.isFullFor(s) {
+	s.stalled = nil
+	if to.isFullFor(s) {
 		s.stalled = to
 	}
-	if s.stalled != nil || s.inFlight >= s.bufferSize(optionSendBuffer) {
+	if s.stalled != nil || s.inFlight >= s.bufferSize(sockopt.SendBuffer) {
 		return 0, linux.EAGAIN
 	}
-	if s.isSet(optionPassCred) {
+	if s.isSet(sockopt.PassCred) {
 		s.maybeAutobind()
 	}
-	s.enqueueAt(to, m.data, rights)
+	s.enqueueAt(to, m.data, control)
 	return len(m.data), nil
 }
 
@@ -317,7 +377,8 @@ func (s *unixSocket) isFullFor(sender *unixSocket) bool {
 	return s.peer != sender && len(s.queue) > unixDatagramQueue
 }
 
-func (s *unixSocket) sendStream(m *message, rights []file) (int, error) {
+// sendStream splits data into packets, so that the buffer is freed in steps as the peer reads.
+func (s *unixSocket) sendStream(m *message, control ancillary) (int, error) {
 	switch {
 	case m.name != nil && s.peer != nil:
 		return 0, linux.EISCONN
@@ -328,11 +389,13 @@ func (s *unixSocket) sendStream(m *message, rights []file) (int, error) {
 	case s.writeClosed || s.peer.readClosed:
 		return 0, linux.EPIPE
 	}
-	done, buffer := 0, s.bufferSize(optionSendBuffer)
+	done := 0
+	buffer := s.bufferSize(sockopt.SendBuffer)
 	for done < len(m.data) && s.inFlight < buffer {
 		n := min(len(m.data)-done, unixStreamChunk, buffer/2)
-		s.enqueueAt(s.peer, m.data[done:done+n], rights)
-		done, rights = done+n, nil
+		s.enqueueAt(s.peer, m.data[done:done+n], control)
+		done += n
+		control.rights = nil // they went with the first packet
 	}
 	if done == 0 && len(m.data) > 0 {
 		return 0, linux.EAGAIN
@@ -340,42 +403,20 @@ func (s *unixSocket) sendStream(m *message, rights []file) (int, error) {
 	return done, nil
 }
 
-func (s *unixSocket) enqueueAt(to *unixSocket, data []byte, rights []file) {
-	for _, f := range rights {
+func (s *unixSocket) enqueueAt(to *unixSocket, data []byte, control ancillary) {
+	for _, f := range control.rights {
 		retain(f)
 	}
-	if rights != nil && !slices.Contains(s.net.carriers, to) {
+	if control.rights != nil && !slices.Contains(s.net.carriers, to) {
 		s.net.carriers = append(s.net.carriers, to)
 	}
-	p := unixPacket{slices.Clone(data), rights, s, len(data) + unixPacketOverhead}
-	to.queue, s.inFlight = append(to.queue, p), s.inFlight+p.cost
+	p := unixPacket{ancillary: control, data: slices.Clone(data), sender: s, cost: len(data) + unixPacketOverhead}
+	to.queue = append(to.queue, p)
+	to.arrivals++
+	s.inFlight += p.cost
 }
 
-// decodeRights returns the files of SCM_RIGHTS. SCM_CREDENTIALS is accepted, and the receiver gets the process's own.
-func (s *unixSocket) decodeRights(control []byte) (rights []file, err error) {
-	err = forEachControl(control, func(level, kind uint32, data []byte) error {
-		switch {
-		case level != linux.SOL_SOCKET || kind == linux.SCM_CREDENTIALS:
-			return nil
-		case kind != linux.SCM_RIGHTS || len(rights)+len(data)/4 > mostRights:
-			return linux.EINVAL
-		}
-		for ; len(data) >= 4; data = data[4:] {
-			f := s.net.machine.current.lookUp(int32(binary.LittleEndian.Uint32(data)))
-			if f == nil {
-				return linux.EBADF
-			}
-			rights = append(rights, f)
-		}
-		return nil
-	})
-	return rights, err
-}
-
-// encodeCredentials returns the struct ucred of the machine's only process.
-func (n *network) encodeCredentials() []byte {
-	return appendUint32s(nil, uint32(n.machine.current.pid), 0, 0)
-}
+func (s *unixSocket) countArrivals() uint64 { return s.arrivals }
 
 func (s *unixSocket) read(b []byte) (int, error) {
 	if len(b) == 0 {
@@ -394,12 +435,13 @@ func (s *unixSocket) receive(m *message) (int, error) {
 	if sender := s.queue[0].sender; sender.path != nil {
 		m.name = sender.localName(m.name)
 	}
-	if s.isSet(optionPassCred) {
-		m.control = appendControl(m.control, linux.SOL_SOCKET, linux.SCM_CREDENTIALS, s.net.encodeCredentials())
+	if s.isSet(sockopt.PassCred) {
+		m.control = linux.AppendControl(m.control, linux.SOL_SOCKET, linux.SCM_CREDENTIALS, linux.Append(nil, s.queue[0].credentials))
 	}
 	return s.receiveData(m)
 }
 
+// receiveData takes data and files. A stream reports an error after its data, and other types before.
 func (s *unixSocket) receiveData(m *message) (int, error) {
 	isStream := s.kind == linux.SOCK_STREAM
 	switch {
@@ -417,7 +459,8 @@ func (s *unixSocket) receiveData(m *message) (int, error) {
 		return s.receiveStream(m), nil
 	}
 	n := m.fill(s.queue[0].data)
-	if m.takeRights(&s.queue[0]); !m.peeks() {
+	m.takeRights(&s.queue[0])
+	if !m.peeks() {
 		s.dequeue()
 	}
 	return n, nil
@@ -426,23 +469,33 @@ func (s *unixSocket) receiveData(m *message) (int, error) {
 // isAtEnd reports whether reading an empty queue returns 0. A non-blocking datagram socket never does.
 func (s *unixSocket) isAtEnd() bool { return s.readClosed && !(s.isDatagram() && s.nonblocking()) }
 
-// receiveStream joins packets, up to the first that carries descriptors.
+// receiveStream joins packets, up to the first that carries descriptors. With SO_PASSCRED, all have the same credentials.
 func (s *unixSocket) receiveStream(m *message) (done int) {
+	credentials := s.queue[0].credentials
 	for i := 0; i < len(s.queue) && done < len(m.data) && m.rights == nil; {
 		p := &s.queue[i]
+		if s.isSet(sockopt.PassCred) && p.credentials != credentials {
+			break
+		}
 		n := copy(m.data[done:], p.data)
 		done += n
-		if m.takeRights(p); m.peeks() {
+		m.takeRights(p)
+		switch {
+		case m.peeks():
 			i++
-		} else if p.data = p.data[n:]; len(p.data) == 0 {
+		case n == len(p.data):
 			s.dequeue()
+		default:
+			p.data = p.data[n:]
 		}
 	}
 	return done
 }
 
+// takeRights moves a packet's references to the message, or adds new ones for MSG_PEEK.
 func (m *message) takeRights(p *unixPacket) {
-	if m.rights = p.rights; !m.peeks() {
+	m.rights = p.rights
+	if !m.peeks() {
 		p.rights = nil
 		return
 	}
@@ -451,6 +504,7 @@ func (m *message) takeRights(p *unixPacket) {
 	}
 }
 
+// poll reports POLLOUT, as Linux does, only when three quarters of the buffer are free.
 func (s *unixSocket) poll() linux.Events {
 	events := shutdownEvents(s.isAtEnd(), s.writeClosed)
 	if len(s.queue) > 0 || len(s.pending) > 0 {
@@ -465,19 +519,21 @@ func (s *unixSocket) poll() linux.Events {
 	case s.peer == nil && !s.isDatagram():
 		events |= linux.POLLHUP
 	}
-	if s.writeClosed || 4*s.inFlight <= s.bufferSize(optionSendBuffer) && (s.stalled == nil || !s.stalled.isFullFor(s)) {
+	if s.writeClosed || 4*s.inFlight <= s.bufferSize(sockopt.SendBuffer) && (s.stalled == nil || !s.stalled.isFullFor(s)) {
 		events |= linux.POLLOUT
 	}
 	return events
 }
 
 func (s *unixSocket) ioctl(c *call) (int64, error) {
-	if s.isListening() && uint32(c.args[1]) == linux.FIONREAD {
+	request := uint32(c.args[1])
+	if s.isListening() && request == linux.FIONREAD {
 		return 0, linux.EINVAL
 	}
 	unread := 0
 	for _, p := range s.queue {
-		if unread += len(p.data); s.isDatagram() {
+		unread += len(p.data)
+		if s.isDatagram() {
 			break
 		}
 	}

@@ -14,8 +14,9 @@ import (
 type pipe struct {
 	inode            uint64
 	data             bytes.Buffer
-	capacity         int
-	readers, writers int
+	capacity         int    // a power of two, at least a page and at least data.Len()
+	readers, writers int    // open ends, however many descriptors each has
+	writes           uint64 // so far
 }
 
 // pipeDevice is the device number of pipes and standard streams, whose inode numbers are not the disk's.
@@ -51,10 +52,14 @@ func (e *pipeEnd) count(delta int) {
 func (e *pipeEnd) close() { e.count(-1) }
 
 func (c *call) createPipe(flags uint32) (int64, error) {
-	if flags&^(linux.O_CLOEXEC|linux.O_NONBLOCK) != 0 {
+	switch {
+	case flags&^(linux.O_CLOEXEC|linux.O_NONBLOCK|linux.O_DIRECT) != 0:
 		return 0, linux.EINVAL
+	case flags&linux.O_DIRECT != 0:
+		return c.unsupported("O_DIRECT", linux.EINVAL)
 	}
-	p, status := c.newPipe(), flags&linux.O_NONBLOCK
+	p := c.newPipe()
+	status := flags & linux.O_NONBLOCK
 	return c.installPair(0, p.open(linux.O_RDONLY|status), p.open(linux.O_WRONLY|status), flags&linux.O_CLOEXEC != 0)
 }
 
@@ -75,6 +80,7 @@ func (e *pipeEnd) write(b []byte) (int, error) {
 	case room < min(len(b), linux.PageSize): // writes up to a page are atomic
 		return 0, linux.EAGAIN
 	}
+	e.pipe.writes++
 	return e.pipe.data.Write(b[:min(len(b), room)])
 }
 
@@ -95,16 +101,26 @@ func (e *pipeEnd) poll() (events linux.Events) {
 	return events
 }
 
+func (e *pipeEnd) countArrivals() uint64 { return e.pipe.writes }
+
 func (e *pipeEnd) stat() linux.Stat {
 	return linux.Stat{Dev: pipeDevice, Ino: e.pipe.inode, Nlink: 1, Mode: linux.S_IFIFO | 0o600}
 }
 
+// fcntl reads or changes the capacity.
 func (e *pipeEnd) fcntl(c *call) (int64, error) {
-	switch c.int32(1) {
+	const maxUnprivileged = 1 << 20 // fs.pipe-max-size
+	command, size := c.int32(1), c.int32(2)
+	switch command {
 	case linux.F_GETPIPE_SZ:
 	case linux.F_SETPIPE_SZ:
-		capacity := 1 << bits.Len32(uint32(max(c.int32(2), linux.PageSize)-1))
-		if capacity < e.pipe.data.Len() {
+		capacity := 1 << bits.Len32(uint32(max(size, linux.PageSize)-1))
+		switch {
+		case size < 0:
+			return 0, linux.EINVAL
+		case capacity > max(maxUnprivileged, e.pipe.capacity) && c.credentials.EffectiveUID != 0:
+			return 0, linux.EPERM
+		case capacity < e.pipe.data.Len():
 			return 0, linux.EBUSY
 		}
 		e.pipe.capacity = capacity
@@ -115,7 +131,8 @@ func (e *pipeEnd) fcntl(c *call) (int64, error) {
 }
 
 func (e *pipeEnd) ioctl(c *call) (int64, error) {
-	if uint32(c.args[1]) != linux.FIONREAD {
+	request := uint32(c.args[1])
+	if request != linux.FIONREAD {
 		return 0, linux.ENOTTY
 	}
 	c.putUint32(2, uint32(e.pipe.data.Len()))
@@ -123,9 +140,15 @@ func (e *pipeEnd) ioctl(c *call) (int64, error) {
 }
 
 // Input is the standard input of a process, for the host to write. It never ends.
-type Input struct{ data bytes.Buffer }
+type Input struct {
+	data   bytes.Buffer
+	writes uint64 // so far
+}
 
-func (in *Input) Write(b []byte) (int, error) { return in.data.Write(b) }
+func (in *Input) Write(b []byte) (int, error) {
+	in.writes++
+	return in.data.Write(b)
+}
 
 // inputStream is standard input: a pipe from the host, or /dev/null.
 type inputStream struct {
@@ -150,6 +173,13 @@ func (s *inputStream) poll() linux.Events {
 		return 0
 	}
 	return linux.POLLIN
+}
+
+func (s *inputStream) countArrivals() uint64 {
+	if s.input == nil {
+		return 0
+	}
+	return s.input.writes
 }
 
 func (s *inputStream) stat() linux.Stat {
@@ -196,19 +226,22 @@ func (s *outputStream) stat() linux.Stat {
 // eventCounter is an eventfd.
 type eventCounter struct {
 	description
-	value     uint64
-	semaphore bool
+	value     uint64 // below math.MaxUint64
+	semaphore bool   // a read takes 1, not all
+	writes    uint64 // so far
 }
 
-func createEventCounter(c *call) (int64, error) {
-	const semaphore = 1
-	flags := uint32(c.args[1])
-	if flags&^(semaphore|linux.O_CLOEXEC|linux.O_NONBLOCK) != 0 {
+func (c *call) createEventCounter(flags uint32) (int64, error) {
+	initial := uint32(c.args[0])
+	if flags&^(linux.EFD_SEMAPHORE|linux.O_CLOEXEC|linux.O_NONBLOCK) != 0 {
 		return 0, linux.EINVAL
 	}
-	e := &eventCounter{description{flags: linux.O_RDWR | flags&linux.O_NONBLOCK}, uint64(uint32(c.args[0])), flags&semaphore != 0}
+	e := &eventCounter{value: uint64(initial), semaphore: flags&linux.EFD_SEMAPHORE != 0}
+	e.flags = linux.O_RDWR | flags&linux.O_NONBLOCK
 	return c.install(e, flags&linux.O_CLOEXEC != 0)
 }
+
+func (e *eventCounter) countArrivals() uint64 { return e.writes }
 
 func (e *eventCounter) read(b []byte) (int, error) {
 	switch {
@@ -235,6 +268,7 @@ func (e *eventCounter) write(b []byte) (int, error) {
 		return 0, linux.EAGAIN
 	}
 	e.value += added
+	e.writes++
 	return 8, nil
 }
 
@@ -246,4 +280,96 @@ func (e *eventCounter) poll() (events linux.Events) {
 		events |= linux.POLLOUT
 	}
 	return events
+}
+
+// spliceDescriptors moves data into or out of a pipe. Go copies between sockets with it.
+func spliceDescriptors(c *call) (int64, error) {
+	hasSourceOffset, hasSinkOffset, length, flags := c.args[1] != 0, c.args[3] != 0, c.args[4], c.int32(5)
+	if flags&^linux.SPLICE_F_ALL != 0 {
+		return 0, linux.EINVAL
+	}
+	from, fromErr := c.file(0)
+	to, toErr := c.file(2)
+	if fromErr != nil || toErr != nil || !from.state().mayRead() || !to.state().mayWrite() {
+		return 0, linux.EBADF
+	}
+	source, fromPipe := from.(*pipeEnd)
+	sink, toPipe := to.(*pipeEnd)
+	switch {
+	case fromPipe && hasSourceOffset || toPipe && hasSinkOffset:
+		return 0, linux.ESPIPE
+	case fromPipe && toPipe && source.pipe == sink.pipe, !fromPipe && !toPipe, to.state().flags&linux.O_APPEND != 0:
+		return 0, linux.EINVAL
+	case hasSourceOffset || hasSinkOffset:
+		return c.unsupported("offset", linux.EINVAL)
+	case length == 0:
+		return 0, nil
+	case fromPipe:
+		return c.spliceFromPipe(source, to)
+	}
+	return c.spliceToPipe(from, sink)
+}
+
+// spliceFromPipe writes before it consumes, so that the pipe keeps the bytes that the sink does not take.
+func (c *call) spliceFromPipe(from *pipeEnd, to file) (int64, error) {
+	length := c.args[4]
+	if from.state().references == 0 || to.state().references == 0 { // a blocked call holds only one of them
+		return 0, linux.EBADF
+	}
+	retry := func(c *call) (int64, error) { return c.spliceFromPipe(from, to) }
+	data := from.pipe.data.Bytes()
+	switch {
+	case len(data) > 0:
+	case from.pipe.writers == 0:
+		return 0, nil
+	default:
+		return c.awaitSplice(from, linux.Readable, retry)
+	}
+	n, err := to.write(data[:min(uint64(len(data)), length)])
+	if n == 0 && errnoOf(err) == linux.EAGAIN {
+		return c.awaitSplice(to, linux.Writable, retry)
+	}
+	if n == 0 {
+		return 0, err
+	}
+	from.pipe.data.Next(n)
+	c.chargeCopy(n)
+	return to.finishWrite(c, int64(n))
+}
+
+// spliceToPipe waits for room before it reads, since the source cannot take bytes back.
+func (c *call) spliceToPipe(from file, to *pipeEnd) (int64, error) {
+	length := c.args[4]
+	if from.state().references == 0 || to.state().references == 0 { // a blocked call holds only one of them
+		return 0, linux.EBADF
+	}
+	retry := func(c *call) (int64, error) { return c.spliceToPipe(from, to) }
+	const maxChunk = 64 << 10 // bounds the buffer, whatever the pipe's capacity
+	data := &to.pipe.data
+	room := int(min(uint64(to.pipe.capacity-data.Len()), length, maxChunk))
+	switch {
+	case to.pipe.readers == 0:
+		return 0, linux.EPIPE
+	case to.poll()&linux.POLLOUT == 0:
+		return c.awaitSplice(to, linux.Writable, retry)
+	}
+	data.Grow(room)
+	b := data.AvailableBuffer()[:room]
+	n, err := from.read(b)
+	if errnoOf(err) == linux.EAGAIN {
+		return c.awaitSplice(from, linux.Readable, retry)
+	}
+	data.Write(b[:n])
+	to.pipe.writes++
+	c.chargeCopy(n)
+	return int64(n), err
+}
+
+// awaitSplice waits for one side of a splice. SPLICE_F_NONBLOCK applies to pipes only.
+func (c *call) awaitSplice(f file, events linux.Events, retry handler) (int64, error) {
+	flags := c.int32(5)
+	if _, isPipe := f.(*pipeEnd); !c.mayBlock(f) || isPipe && flags&linux.SPLICE_F_NONBLOCK != 0 {
+		return 0, linux.EAGAIN
+	}
+	return c.awaitEvents(f, events, retry)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 )
 
@@ -58,11 +59,14 @@ type Process struct {
 	signals     signalState
 	settings    settings
 
-	started time.Duration // a time of Monotonic
-	cpu     time.Duration // charged so far
+	started     time.Duration // a time of Monotonic
+	cpu         time.Duration // charged so far
+	attributed  time.Duration // the part of cpu that threads have counted; the next caller counts the rest
+	childrenCPU time.Duration // of the descendants that were waited for
 
+	threads    []*Thread // those with an ID
 	blocked    []*Thread // in the order in which they blocked
-	idleThread *Thread   // saves an allocation for each call of Syscall that does not block
+	idleThread *Thread   // saves an allocation for each call of Syscall; never blocked
 	transfer   *transfer // likewise for each message of a socket
 }
 
@@ -104,7 +108,7 @@ func (m *Machine) Start(e Exec) *Process {
 func (m *Machine) addProcess(of *program, e Exec) *Process {
 	p := &Process{
 		Machine: m, program: of, exec: e, memory: e.Memory, pid: m.AllocateID(),
-		umask: defaultUmask, limits: defaultLimits(), started: m.Monotonic(),
+		umask: defaultUmask, limits: defaultLimits(), settings: defaultSettings, started: m.Monotonic(),
 	}
 	p.space = addressSpace{fileMappings: &m.fs.maps, process: p}
 	m.processes = append(m.processes, p)
@@ -120,6 +124,26 @@ func (m *Machine) AllocateID() int {
 // PID returns the process's number.
 func (p *Process) PID() int { return p.pid }
 
+// findTarget returns the process that has an ID, or that has a thread with it. 0 stands for p.
+func (p *Process) findTarget(id int32) (*Process, error) {
+	if id == 0 {
+		return p, nil
+	}
+	for _, other := range p.processes {
+		tasks := other.exec.Tasks
+		if other.pid == int(id) || tasks != nil && slices.Contains(tasks.Status().Threads, int(id)) {
+			return other, nil
+		}
+	}
+	return nil, linux.ESRCH
+}
+
+// mayAdjust reports whether p may change the limits and the scheduling of a process.
+func (p *Process) mayAdjust(target *Process) bool {
+	user := p.credentials.EffectiveUID
+	return user == 0 || user == target.credentials.UID || user == target.credentials.EffectiveUID
+}
+
 // Fork creates a process that shares the open files of p, and has neither its record locks nor its threads. The back end copies
 // the memory, with its maps.
 func (p *Process) Fork(memory Memory) *Process {
@@ -132,6 +156,7 @@ func (p *Process) Fork(memory Memory) *Process {
 	child.umask = p.umask
 	child.limits = p.limits
 	child.settings = p.settings
+	child.settings.policy &^= linux.SCHED_RESET_ON_FORK
 	child.descriptors = slices.Clone(p.descriptors)
 	for _, d := range child.descriptors {
 		if d.file != nil {
@@ -152,10 +177,7 @@ func (p *Process) Close() {
 	for len(p.blocked) > 0 {
 		p.blocked[0].Cancel()
 	}
-	// Sockets in flight can hold each other open. They are certainly unreachable once no process is left to receive them.
-	if len(p.processes) == 1 {
-		p.net.closeFilesInFlight()
-	}
+	p.net.collectFilesInFlight() // a cancelled call may have held the last way to them
 	p.processes = slices.DeleteFunc(p.processes, func(other *Process) bool { return other == p })
 	if p.main == p {
 		p.main = nil

@@ -1,53 +1,79 @@
 package kernel
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
 var processCalls = handlers{
-	"exit":              exitProcess,
-	"exit_group":        exitProcess,
-	"getpid":            getPID,
-	"gettid":            getPID,
-	"getpgrp":           getPID,
-	"getpgid":           getPID,
-	"getsid":            getPID,
-	"getppid":           func(*call) (int64, error) { return 1, nil },
-	"getuid":            returnZero,
-	"geteuid":           returnZero,
-	"getgid":            returnZero,
-	"getegid":           returnZero,
-	"getgroups":         returnZero,
-	"getresuid":         getIDs,
-	"getresgid":         getIDs,
-	"setpgid":           returnZero,
-	"setpriority":       returnZero,
-	"getpriority":       func(*call) (int64, error) { return 20, nil }, // 20 minus the nice value
-	"sched_yield":       returnZero,
-	"sched_setaffinity": returnZero,
-	"sched_getaffinity": getAffinity,
-	"membarrier":        returnZero,
-	"wait4":             failWithoutChild,
-	"waitid":            failWithoutChild,
-	"prctl":             controlProcess,
-	"pidfd_open":        func(*call) (int64, error) { return 0, linux.ENOSYS }, // as before Linux 5.3; package os only probes it
-	"uname":             getUname,
-	"sysinfo":           getSysinfo,
-	"getrusage":         getUsage,
-	"getrandom":         func(c *call) (int64, error) { return int64(c.FillRandom(c.buffer(0))), nil },
-	"getrlimit":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[0], 0, c.args[1]) },
-	"setrlimit":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[0], c.args[1], 0) },
-	"prlimit64":         func(c *call) (int64, error) { return c.exchangeLimit(c.args[1], c.args[2], c.args[3]) },
+	"exit":                   exitProcess,
+	"exit_group":             exitProcess,
+	"getpid":                 getPID,
+	"gettid":                 getPID,
+	"getpgrp":                getPID,
+	"getpgid":                getPID,
+	"getsid":                 getPID,
+	"getppid":                func(*call) (int64, error) { return 1, nil },
+	"getuid":                 returnZero,
+	"geteuid":                returnZero,
+	"getgid":                 returnZero,
+	"getegid":                returnZero,
+	"getgroups":              returnZero,
+	"getresuid":              getIDs,
+	"getresgid":              getIDs,
+	"setpgid":                returnZero,
+	"setpriority":            setPriority,
+	"getpriority":            getPriority,
+	"sched_yield":            returnZero,
+	"sched_setaffinity":      withTarget(setAffinity),
+	"sched_getaffinity":      withTarget(getAffinity),
+	"sched_setscheduler":     withTarget(setScheduler),
+	"sched_getscheduler":     withTarget(getScheduler),
+	"sched_setparam":         withTarget(setStaticPriority),
+	"sched_getparam":         withTarget(getStaticPriority),
+	"sched_get_priority_min": getMinPriority,
+	"sched_get_priority_max": getMaxPriority,
+	"getcpu":                 getCPU,
+	"personality":            exchangePersonality,
+	"membarrier":             issueMemoryBarrier,
+	"wait4":                  failWithoutChild,
+	"waitid":                 failWithoutChild,
+	"prctl":                  controlProcess,
+	"pidfd_open":             func(*call) (int64, error) { return 0, linux.ENOSYS }, // as before Linux 5.3; package os only probes it
+	"uname":                  getUname,
+	"sysinfo":                getSysinfo,
+	"getrusage":              getUsage,
+	"getrandom":              getRandom,
+	"getrlimit":              getLimit,
+	"setrlimit":              setLimit,
+	"prlimit64":              exchangeLimitOfProcess,
 }
 
 func returnZero(*call) (int64, error)       { return 0, nil }
 func failWithoutChild(*call) (int64, error) { return 0, linux.ECHILD }
 func getPID(c *call) (int64, error)         { return int64(c.pid), nil }
 func exitProcess(c *call) (int64, error)    { panic(&Exit{Code: int(c.args[0] & 0xff)}) }
+
+// withTarget makes a handler of a call whose first argument is the ID of a process or thread.
+func withTarget(h func(c *call, target *Process) (int64, error)) handler {
+	return func(c *call) (int64, error) {
+		id := c.int32(0)
+		if id < 0 {
+			return 0, linux.EINVAL
+		}
+		target, err := c.findTarget(id)
+		if err != nil {
+			return 0, err
+		}
+		return h(c, target)
+	}
+}
 
 func getIDs(c *call) (int64, error) {
 	for i := range 3 {
@@ -56,85 +82,297 @@ func getIDs(c *call) (int64, error) {
 	return 0, nil
 }
 
-func getAffinity(c *call) (int64, error) {
-	const size = 8
-	if c.args[1] < size {
+func getAffinity(c *call, _ *Process) (int64, error) {
+	const maskSize, firstCPU = 8, 1
+	size, maskAddress := uint32(c.args[1]), c.args[2]
+	if size == 0 || size%maskSize != 0 {
 		return 0, linux.EINVAL
 	}
-	c.putUint64(2, 1)
-	return size, nil
+	binary.LittleEndian.PutUint64(c.bytesAt(maskAddress, maskSize), firstCPU)
+	return maskSize, nil
 }
 
-// settings are the values of prctl. They can be read back, and restrict nothing.
-type settings struct {
-	undumpable      bool
-	noNewPrivileges int64
-	name            string // empty until it is set
-}
-
-func controlProcess(c *call) (int64, error) {
-	const getDumpable, setDumpable, setName, getName, setNoNewPrivileges, getNoNewPrivileges = 3, 4, 15, 16, 38, 39
-	switch s, option := &c.settings, c.int32(0); {
-	case option == setDumpable && c.args[1] > 1, option == setNoNewPrivileges && c.args[1] != 1:
+// setAffinity accepts any CPU, since a back end may show several.
+func setAffinity(c *call, _ *Process) (int64, error) {
+	const maxMaskSize = 128
+	size, maskAddress := min(c.args[1], maxMaskSize), c.args[2]
+	if !slices.ContainsFunc(c.bytesAt(maskAddress, size), func(cpus byte) bool { return cpus != 0 }) {
 		return 0, linux.EINVAL
-	case option == setDumpable:
-		s.undumpable = c.args[1] == 0
-	case option == getDumpable && s.undumpable:
-	case option == getDumpable:
-		return 1, nil
-	case option == setNoNewPrivileges:
-		s.noNewPrivileges = 1
-	case option == getNoNewPrivileges:
-		return s.noNewPrivileges, nil
-	case option == setName:
-		name, err := c.string(1)
-		s.name = name
-		return 0, err
-	case option == getName:
-		b := c.bytes(1, longestCommandName+1)
-		clear(b[copy(b, c.commandName()):])
-	default:
-		return c.unsupported(fmt.Sprint("option ", option), linux.EINVAL)
 	}
 	return 0, nil
+}
+
+func getCPU(c *call) (int64, error) {
+	cpuAddress, nodeAddress := c.args[0], c.args[1]
+	for _, address := range [...]uint64{cpuAddress, nodeAddress} {
+		if address != 0 {
+			clear(c.bytesAt(address, 4))
+		}
+	}
+	return 0, nil
+}
+
+// priorityRange returns the static priorities of a scheduling policy.
+func priorityRange(policy int32) (lowest, highest int64, err error) {
+	switch policy {
+	case linux.SCHED_FIFO, linux.SCHED_RR:
+		return 1, 99, nil
+	case linux.SCHED_OTHER, linux.SCHED_BATCH, linux.SCHED_IDLE, linux.SCHED_DEADLINE:
+		return 0, 0, nil
+	}
+	return 0, 0, linux.EINVAL
+}
+
+func getMinPriority(c *call) (int64, error) {
+	policy := c.int32(0)
+	lowest, _, err := priorityRange(policy)
+	return lowest, err
+}
+
+func getMaxPriority(c *call) (int64, error) {
+	policy := c.int32(0)
+	_, highest, err := priorityRange(policy)
+	return highest, err
+}
+
+func getScheduler(_ *call, target *Process) (int64, error) { return int64(target.settings.policy), nil }
+
+func setScheduler(c *call, target *Process) (int64, error) {
+	policy, priorityAddress := c.int32(1), c.args[2]
+	return 0, c.setPolicy(target, policy, priorityAddress)
+}
+
+func setStaticPriority(c *call, target *Process) (int64, error) {
+	priorityAddress := c.args[1]
+	return 0, c.setPolicy(target, target.settings.policy, priorityAddress)
+}
+
+// setPolicy refuses real-time policies, as in a container without CAP_SYS_NICE. So every static priority is 0.
+func (c *call) setPolicy(target *Process, policyAndFlags int32, priorityAddress uint64) error {
+	policy := policyAndFlags &^ linux.SCHED_RESET_ON_FORK
+	lowest, highest, err := priorityRange(policy)
+	if err != nil || priorityAddress == 0 || policy == linux.SCHED_DEADLINE {
+		return linux.EINVAL
+	}
+	priority := int64(c.int32At(priorityAddress))
+	switch {
+	case priority < lowest || priority > highest:
+		return linux.EINVAL
+	case priority > 0 || !c.mayAdjust(target):
+		return linux.EPERM
+	}
+	target.settings.policy = policyAndFlags
+	return nil
+}
+
+func getStaticPriority(c *call, _ *Process) (int64, error) {
+	priorityAddress := c.args[1]
+	if priorityAddress == 0 {
+		return 0, linux.EINVAL
+	}
+	clear(c.bytesAt(priorityAddress, 4))
+	return 0, nil
+}
+
+const minNice, maxNice = -20, 19
+
+// findPriorityTarget decodes the first arguments of getpriority and setpriority. The caller stands for any group or user.
+func (c *call) findPriorityTarget() (*Process, error) {
+	kind, id := uint32(c.args[0]), c.int32(1)
+	switch {
+	case kind > linux.PRIO_USER:
+		return nil, linux.EINVAL
+	case kind == linux.PRIO_PROCESS:
+		return c.findTarget(id)
+	}
+	return c.Process, nil
+}
+
+func getPriority(c *call) (int64, error) {
+	target, err := c.findPriorityTarget()
+	if err != nil {
+		return 0, err
+	}
+	return int64(maxNice + 1 - target.settings.nice), nil // a negative result would be an errno
+}
+
+// setPriority lets any user raise a priority, as the default RLIMIT_NICE of a machine does.
+func setPriority(c *call) (int64, error) {
+	nice := min(max(c.int32(2), minNice), maxNice)
+	target, err := c.findPriorityTarget()
+	switch {
+	case err != nil:
+		return 0, err
+	case !c.mayAdjust(target):
+		return 0, linux.EPERM
+	}
+	target.settings.nice = nice
+	return 0, nil
+}
+
+func exchangePersonality(c *call) (int64, error) {
+	const query = math.MaxUint32
+	personality := uint32(c.args[0])
+	old := c.settings.personality
+	if personality != query {
+		c.settings.personality = personality
+	}
+	return int64(old), nil
+}
+
+// issueMemoryBarrier only checks its arguments: threads take turns, so each sees all earlier stores.
+func issueMemoryBarrier(c *call) (int64, error) {
+	const allCommands = linux.MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE<<1 - 1
+	command, flags := c.int32(0), c.int32(1)
+	if flags != 0 {
+		return 0, linux.EINVAL
+	}
+	switch command {
+	case linux.MEMBARRIER_CMD_QUERY:
+		return allCommands, nil
+	case linux.MEMBARRIER_CMD_GLOBAL, linux.MEMBARRIER_CMD_GLOBAL_EXPEDITED, linux.MEMBARRIER_CMD_REGISTER_GLOBAL_EXPEDITED:
+	case linux.MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED, linux.MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED_SYNC_CORE:
+		c.settings.barriers |= command >> 1 // each registers the command before it
+	case linux.MEMBARRIER_CMD_PRIVATE_EXPEDITED, linux.MEMBARRIER_CMD_PRIVATE_EXPEDITED_SYNC_CORE:
+		if c.settings.barriers&command == 0 {
+			return 0, linux.EPERM
+		}
+	default:
+		return 0, linux.EINVAL
+	}
+	return 0, nil
+}
+
+// settings can be read back and are inherited. They affect neither scheduling nor permissions.
+type settings struct {
+	dumpable, keepCapabilities, noNewPrivileges, noHugePages uint64 // 0 or 1
+
+	name        string        // empty until it is set
+	timerSlack  time.Duration // positive
+	policy      int32         // never a real-time one
+	nice        int32         // from minNice to maxNice
+	personality uint32
+	barriers    int32 // the commands of membarrier that are registered
+}
+
+var defaultSettings = settings{dumpable: 1, timerSlack: 50 * time.Microsecond}
+
+// controlProcess is prctl.
+func controlProcess(c *call) (int64, error) {
+	option, value := c.int32(0), c.args[1]
+	hasMoreArguments := c.args[2]|c.args[3]|c.args[4] != 0 // only the newer options refuse them
+	s := &c.settings
+	switch option {
+	case linux.PR_SET_DUMPABLE:
+		return storeSetting(&s.dumpable, value, value <= 1)
+	case linux.PR_GET_DUMPABLE:
+		return int64(s.dumpable), nil
+	case linux.PR_SET_KEEPCAPS:
+		return storeSetting(&s.keepCapabilities, value, value <= 1)
+	case linux.PR_GET_KEEPCAPS:
+		return int64(s.keepCapabilities), nil
+	case linux.PR_SET_NO_NEW_PRIVS:
+		return storeSetting(&s.noNewPrivileges, value, value == 1 && !hasMoreArguments)
+	case linux.PR_GET_NO_NEW_PRIVS:
+		return int64(s.noNewPrivileges), checkArguments(value == 0 && !hasMoreArguments)
+	case linux.PR_SET_THP_DISABLE:
+		return storeSetting(&s.noHugePages, min(value, 1), !hasMoreArguments)
+	case linux.PR_GET_THP_DISABLE:
+		return int64(s.noHugePages), checkArguments(value == 0 && !hasMoreArguments)
+	case linux.PR_SET_TIMERSLACK:
+		s.timerSlack = cmp.Or(max(time.Duration(value), 0), defaultSettings.timerSlack)
+		return 0, nil
+	case linux.PR_GET_TIMERSLACK:
+		return int64(s.timerSlack), nil
+	case linux.PR_SET_NAME:
+		return setThreadName(c)
+	case linux.PR_GET_NAME:
+		b := c.bytesAt(value, linux.TASK_COMM_LEN)
+		clear(b)
+		copy(b[:len(b)-1], cmp.Or(c.thread.name, c.commandName()))
+		return 0, nil
+	case linux.PR_GET_SECCOMP:
+		return 0, nil
+	case linux.PR_SET_VMA, linux.PR_SET_PTRACER: // as on a Linux that was built without them; runtimes probe both
+		return 0, linux.EINVAL
+	}
+	return c.unsupported(fmt.Sprint("option ", option), linux.EINVAL)
+}
+
+func checkArguments(valid bool) error {
+	if !valid {
+		return linux.EINVAL
+	}
+	return nil
+}
+
+func storeSetting(setting *uint64, value uint64, valid bool) (int64, error) {
+	if valid {
+		*setting = value
+	}
+	return 0, checkArguments(valid)
+}
+
+// setThreadName renames the caller. A process has the name of its first thread.
+func setThreadName(c *call) (int64, error) {
+	name, err := c.string(1)
+	switch {
+	case err != nil:
+	case c.thread.id == 0 || c.thread.id == c.pid:
+		c.settings.name = name
+	default:
+		c.thread.name = name
+	}
+	return 0, err
 }
 
 // kernelRelease is the version of Linux that a machine claims.
 const kernelRelease = "6.1.0"
 
 func getUname(c *call) (int64, error) {
-	const field = 65
-	b := c.bytes(0, 6*field)
-	clear(b)
-	for i, text := range [...]string{"Linux", c.config.Name, kernelRelease, "#1 seedbed", "x86_64", "(none)"} {
-		copy(b[i*field:][:field-1], text)
+	name := linux.Utsname{
+		System: "Linux", Node: c.config.Name, Release: kernelRelease, Version: "#1 seedbed", Machine: "x86_64", Domain: "(none)",
 	}
+	name.Encode(c.bytes(0, linux.UtsnameSize))
 	return 0, nil
 }
 
 func getSysinfo(c *call) (int64, error) {
-	b := c.bytes(0, 112)
-	clear(b)
-	binary.LittleEndian.PutUint64(b, uint64(c.Elapsed()/time.Second))
-	binary.LittleEndian.PutUint64(b[32:], c.memory.Limit())
-	binary.LittleEndian.PutUint64(b[40:], c.memory.Limit()-c.memory.Size())
-	b[80], b[104] = 1, 1 // processes, and bytes in the unit of memory
+	total := c.memory.Limit()
+	linux.Encode(c.bytes(0, linux.SysinfoSize), linux.Sysinfo{
+		UptimeSeconds: int64(c.Elapsed() / time.Second),
+		TotalRAM:      total,
+		FreeRAM:       total - min(c.memory.Size(), total),
+		Processes:     uint16(len(c.processes)),
+		UnitBytes:     1,
+	})
 	return 0, nil
 }
 
 func getUsage(c *call) (int64, error) {
-	const self, thread, children = 0, 1, -1
-	who := c.int32(0)
-	if who != self && who != thread && who != children {
+	who, usageAddress := c.int32(0), c.args[1]
+	usage := linux.Rusage{MaxResidentKiB: c.memory.Size() >> 10}
+	switch who {
+	case linux.RUSAGE_SELF:
+		usage.UserTime = linux.NewTimeval(c.cpu)
+	case linux.RUSAGE_THREAD:
+		usage.UserTime = linux.NewTimeval(c.thread.cpuTime())
+	case linux.RUSAGE_CHILDREN:
+		usage = linux.Rusage{UserTime: linux.NewTimeval(c.childrenCPU)}
+	default:
 		return 0, linux.EINVAL
 	}
-	b := c.bytes(1, 144)
-	clear(b)
-	if who != children {
-		linux.EncodeTimeval(b, c.cpu)
-		binary.LittleEndian.PutUint64(b[32:], c.memory.Size()>>10)
-	}
+	linux.Encode(c.bytesAt(usageAddress, linux.RusageSize), usage)
 	return 0, nil
+}
+
+func getRandom(c *call) (int64, error) {
+	const sources = linux.GRND_RANDOM | linux.GRND_INSECURE
+	address, length, flags := c.args[0], c.args[1], c.int32(2)
+	if flags&^(sources|linux.GRND_NONBLOCK) != 0 || flags&sources == sources {
+		return 0, linux.EINVAL
+	}
+	return int64(c.FillRandom(c.bytesAt(address, length))), nil
 }
 
 // FillRandom fills b from the node's stream of randomness, and returns its length.
@@ -151,11 +389,11 @@ func (m *Machine) FillRandom(b []byte) int {
 type limit struct{ soft, hard uint64 }
 
 const (
-	resources     = 16
-	limitOfStack  = 3
-	limitOfFiles  = 7
-	unlimited     = 1<<64 - 1
-	mostOpenFiles = 1 << 20
+	resources    = 16
+	limitOfStack = 3
+	limitOfFiles = 7
+	unlimited    = 1<<64 - 1
+	maxOpenFiles = 1 << 20
 )
 
 func defaultLimits() (limits [resources]limit) {
@@ -163,31 +401,50 @@ func defaultLimits() (limits [resources]limit) {
 		limits[i] = limit{unlimited, unlimited}
 	}
 	limits[limitOfStack].soft = 8 << 20
-	limits[limitOfFiles] = limit{mostOpenFiles, mostOpenFiles}
+	limits[limitOfFiles] = limit{maxOpenFiles, maxOpenFiles}
 	return limits
 }
 
+func getLimit(c *call) (int64, error) {
+	resource, oldAddress := uint32(c.args[0]), c.args[1]
+	return c.exchangeLimit(c.Process, resource, 0, oldAddress)
+}
+
+func setLimit(c *call) (int64, error) {
+	resource, newAddress := uint32(c.args[0]), c.args[1]
+	return c.exchangeLimit(c.Process, resource, newAddress, 0)
+}
+
+func exchangeLimitOfProcess(c *call) (int64, error) {
+	pid, resource, newAddress, oldAddress := c.int32(0), uint32(c.args[1]), c.args[2], c.args[3]
+	target, err := c.findTarget(pid)
+	switch {
+	case err != nil:
+		return 0, err
+	case !c.mayAdjust(target):
+		return 0, linux.EPERM
+	}
+	return c.exchangeLimit(target, resource, newAddress, oldAddress)
+}
+
 // exchangeLimit sets a limit from one address, and stores its previous value at another. Either may be 0.
-func (c *call) exchangeLimit(resource, from, to uint64) (int64, error) {
+func (c *call) exchangeLimit(target *Process, resource uint32, newAddress, oldAddress uint64) (int64, error) {
 	if resource >= resources {
 		return 0, linux.EINVAL
 	}
-	old := c.limits[resource]
-	if from != 0 {
-		b := c.bytesAt(from, 16)
-		next := limit{binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])}
+	old := target.limits[resource]
+	if newAddress != 0 {
+		next, _ := linux.Decode[linux.Rlimit](c.bytesAt(newAddress, linux.RlimitSize))
 		switch {
-		case next.soft > next.hard:
+		case next.Soft > next.Hard:
 			return 0, linux.EINVAL
-		case resource == limitOfFiles && next.hard > mostOpenFiles:
+		case resource == limitOfFiles && next.Hard > maxOpenFiles, next.Hard > old.hard && c.credentials.EffectiveUID != 0:
 			return 0, linux.EPERM
 		}
-		c.limits[resource] = next
+		target.limits[resource] = limit{next.Soft, next.Hard}
 	}
-	if to != 0 {
-		b := c.bytesAt(to, 16)
-		binary.LittleEndian.PutUint64(b, old.soft)
-		binary.LittleEndian.PutUint64(b[8:], old.hard)
+	if oldAddress != 0 {
+		linux.Encode(c.bytesAt(oldAddress, linux.RlimitSize), linux.Rlimit{Soft: old.soft, Hard: old.hard})
 	}
 	return 0, nil
 }

@@ -1,7 +1,6 @@
 package kernel
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
@@ -38,12 +37,15 @@ const (
 )
 
 // fatalSignals end a Go program that has not asked for them. Its runtime discards all others, such as SIGUSR1 and SIGPIPE.
-var fatalSignals = []int{1, 2, 3, 4, 5, 6, 7, 8, sigKill, 11, 15, 16, 31}
+var fatalSignals = []int{
+	1, 2, 3, 4, 5, 6, 7, 8, // SIGHUP to SIGFPE
+	sigKill, 11, 15, 16, 31, // and SIGSEGV, SIGTERM, SIGSTKFLT, SIGSYS
+}
 
 // signalState is a process's. No handler interrupts the program: it reads the signals that it handles from a signalfd.
 type signalState struct {
 	actions [signalCount]uint64
-	pending []int
+	pending []int // oldest first; each had a handler when it was sent
 }
 
 func (p *Process) queueSignal(number int) {
@@ -90,17 +92,18 @@ func (c *call) signalProcess(pid, number int32) (int64, error) {
 }
 
 func setSignalAction(c *call) (int64, error) {
-	number := c.int32(0)
-	if number <= 0 || number >= signalCount || c.args[1] != 0 && (number == sigKill || number == sigStop) {
+	number, newAddress, oldAddress, maskSize := c.int32(0), c.args[1], c.args[2], c.args[3]
+	isFixed := number == sigKill || number == sigStop
+	if number <= 0 || number >= signalCount || newAddress != 0 && isFixed || maskSize != linux.SigsetSize {
 		return 0, linux.EINVAL
 	}
-	old := c.signals.actions[number]
-	if c.args[1] != 0 {
-		c.signals.actions[number] = binary.LittleEndian.Uint64(c.bytes(1, 8))
+	old := linux.Sigaction{Handler: c.signals.actions[number]}
+	if newAddress != 0 {
+		action, _ := linux.Decode[linux.Sigaction](c.bytesAt(newAddress, linux.SigactionSize))
+		c.signals.actions[number] = action.Handler
 	}
-	if c.args[2] != 0 {
-		clear(c.bytes(2, 32))
-		c.putUint64(2, old)
+	if oldAddress != 0 {
+		linux.Encode(c.bytesAt(oldAddress, linux.SigactionSize), old)
 	}
 	return 0, nil
 }
@@ -112,20 +115,23 @@ type signalFile struct {
 }
 
 func openSignals(c *call) (int64, error) {
-	flags := uint32(c.args[3])
+	maskSize, flags := c.args[2], uint32(c.args[3])
+	if maskSize != linux.SigsetSize || flags&^(linux.O_NONBLOCK|linux.O_CLOEXEC) != 0 {
+		return 0, linux.EINVAL
+	}
 	return c.install(&signalFile{description{flags: flags & linux.O_NONBLOCK}, &c.signals}, flags&linux.O_CLOEXEC != 0)
 }
 
 func (f *signalFile) read(b []byte) (int, error) {
-	const size = 128 // of struct signalfd_siginfo
+	const size = linux.SignalfdSiginfoSize
 	switch {
 	case len(b) < size:
 		return 0, linux.EINVAL
 	case len(f.signals.pending) == 0:
 		return 0, linux.EAGAIN
 	}
-	clear(b[:size])
-	b[0], f.signals.pending = byte(f.signals.pending[0]), f.signals.pending[1:]
+	linux.Encode(b, linux.SignalfdSiginfo{Signal: uint32(f.signals.pending[0])})
+	f.signals.pending = f.signals.pending[1:]
 	return size, nil
 }
 

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -16,10 +17,36 @@ type Thread struct {
 	call call
 	// tag is the back end's name for the caller of Process.Syscall.
 	tag uint64
+
+	id   int           // 0 unless the thread is in process.threads
+	name string        // empty if it has the process's name
+	cpu  time.Duration // its share of the process's CPU time
 }
 
 // NewThread returns a thread that is in no call.
 func (p *Process) NewThread(memory Memory) *Thread { return &Thread{process: p, memory: memory} }
+
+// SetID gives the thread a name and a CPU-time clock of its own, until Close. Without an ID it stands for the whole process.
+func (t *Thread) SetID(id int) {
+	if t.id == 0 {
+		t.process.threads = append(t.process.threads, t)
+	}
+	t.id = id
+}
+
+// Close cancels the call of a thread that has ended, and frees its ID.
+func (t *Thread) Close() {
+	t.Cancel()
+	t.id = 0
+	t.process.threads = slices.DeleteFunc(t.process.threads, func(other *Thread) bool { return other == t })
+}
+
+func (t *Thread) cpuTime() time.Duration {
+	if t.id == 0 {
+		return t.process.cpu
+	}
+	return t.cpu
+}
 
 // Syscall performs a system call. The result is a negated errno on failure. If the call blocks, Resume or Interrupt has the result.
 func (t *Thread) Syscall(number uint64, args *[6]uint64) (result int64, blocked bool) {
@@ -35,8 +62,10 @@ func (t *Thread) beginCall(h handler, number uint64, args *[6]uint64) (result in
 	p.current = p
 	p.maybeDie() // KillAtEvent takes effect here
 	p.enforceFileLimits()
-	t.call = call{Process: p, memory: t.memory, number: number, args: *args}
+	t.call = call{Process: p, thread: t, memory: t.memory, number: number, args: *args}
 	p.charge(CallCost)
+	t.cpu += p.cpu - p.attributed
+	p.attributed = p.cpu
 	result, blocked = t.call.runHandler(h)
 	if blocked {
 		p.blocked = append(p.blocked, t)
@@ -80,13 +109,13 @@ const (
 // IsInterruptible reports whether a signal handler may end the blocked call.
 func (t *Thread) IsInterruptible() bool { return t.call.onSignal != uninterruptible }
 
-// Interrupt ends an interruptible call for a signal handler. The result is -EINTR, or the length of a partial transfer. mayRestart
+// Interrupt ends an interruptible call for a signal handler. The result is -EINTR, unless the call has made progress. mayRestart
 // says whether SA_RESTART applies.
 func (t *Thread) Interrupt() (result int64, mayRestart bool) {
 	c := &t.call
 	defer t.Cancel()
 	if c.onSignal != finishedEarly {
-		return -int64(linux.EINTR), c.onSignal == restartable
+		return t.interruptWait()
 	}
 	// A signal ends a transfer exactly as the socket's timeout does, except for the error.
 	hadTimeout := c.deadline != Never
@@ -97,6 +126,21 @@ func (t *Thread) Interrupt() (result int64, mayRestart bool) {
 		return -int64(linux.EINTR), !hadTimeout
 	}
 	return result, false
+}
+
+// interruptWait is Interrupt for a call that transfers no data. As on Linux, a condition that already holds wins over the signal.
+func (t *Thread) interruptWait() (result int64, mayRestart bool) {
+	c := &t.call
+	if c.canResume() {
+		result, blocked := t.Resume()
+		if !blocked {
+			return result, false
+		}
+	}
+	if c.afterSignal != nil {
+		result, _ = c.runHandler(c.afterSignal)
+	}
+	return cmp.Or(result, -int64(linux.EINTR)), c.onSignal == restartable
 }
 
 // Cancel abandons the blocked call, if there is one. A sync that it has started still completes.
@@ -132,6 +176,7 @@ func (p *Process) Resume(report func(tag uint64, result int64)) {
 		result, blocked := t.Resume()
 		if !blocked {
 			report(t.tag, result)
+			p.idleThread = t
 			i = -1 // it may have released an earlier one
 		}
 	}

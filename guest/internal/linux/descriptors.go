@@ -37,6 +37,8 @@ const (
 	F_SETFD         = 2
 	F_GETFL         = 3
 	F_SETFL         = 4
+	F_SETOWN        = 8
+	F_GETOWN        = 9
 	F_DUPFD_CLOEXEC = 1030
 	F_SETPIPE_SZ    = 1031
 	F_GETPIPE_SZ    = 1032
@@ -47,6 +49,7 @@ const (
 	FIONBIO  = 0x5421
 	FIONCLEX = 0x5450
 	FIOCLEX  = 0x5451
+	FIOASYNC = 0x5452
 )
 
 // Events are the conditions of a descriptor, for poll and epoll.
@@ -54,15 +57,19 @@ type Events uint32
 
 // All events, and the modes of epoll.
 const (
-	POLLIN       Events = 0x1
-	POLLPRI      Events = 0x2
-	POLLOUT      Events = 0x4
-	POLLERR      Events = 0x8
-	POLLHUP      Events = 0x10
-	POLLNVAL     Events = 0x20
-	POLLRDHUP    Events = 0x2000
-	EPOLLONESHOT Events = 1 << 30
-	EPOLLET      Events = 1 << 31
+	POLLIN         Events = 0x1
+	POLLPRI        Events = 0x2
+	POLLOUT        Events = 0x4
+	POLLERR        Events = 0x8
+	POLLHUP        Events = 0x10
+	POLLNVAL       Events = 0x20
+	POLLRDNORM     Events = 0x40
+	POLLWRNORM     Events = 0x100
+	POLLRDHUP      Events = 0x2000
+	EPOLLEXCLUSIVE Events = 1 << 28
+	EPOLLWAKEUP    Events = 1 << 29
+	EPOLLONESHOT   Events = 1 << 30
+	EPOLLET        Events = 1 << 31
 
 	Readable = POLLIN | POLLHUP | POLLERR  // a read does not block
 	Writable = POLLOUT | POLLHUP | POLLERR // a write does not block
@@ -93,8 +100,11 @@ type Stat struct {
 
 // Sizes of structures, in bytes.
 const (
-	StatSize     = 144
-	TimespecSize = 16
+	StatSize       = 144
+	TimespecSize   = 16
+	IovecSize      = 16
+	PollfdSize     = 8
+	EpollEventSize = 12
 )
 
 // Encode writes s to the first StatSize bytes of b.
@@ -121,4 +131,75 @@ func EncodeTimespec(b []byte, nanoseconds int64) {
 func EncodeTimeval(b []byte, d time.Duration) {
 	binary.LittleEndian.PutUint64(b, uint64(d/time.Second))
 	binary.LittleEndian.PutUint64(b[8:], uint64(d%time.Second/time.Microsecond))
+}
+
+// NormalizeTimeval carries whole seconds out of the microseconds of a struct timeval, as select does.
+func NormalizeTimeval(b []byte) {
+	if microseconds := int64(binary.LittleEndian.Uint64(b[8:])); microseconds >= 1e6 {
+		seconds := int64(binary.LittleEndian.Uint64(b))
+		Encode(b, Timeval{Seconds: seconds + microseconds/1e6, Microseconds: microseconds % 1e6})
+	}
+}
+
+// Operations of epoll_ctl, and flags of eventfd and close_range.
+const (
+	EPOLL_CTL_ADD = 1
+	EPOLL_CTL_DEL = 2
+	EPOLL_CTL_MOD = 3
+
+	EFD_SEMAPHORE = 1
+
+	CLOSE_RANGE_UNSHARE = 2
+	CLOSE_RANGE_CLOEXEC = 4
+)
+
+// UIO_MAXIOV limits the buffers or messages of one call.
+const UIO_MAXIOV = 1024
+
+// Iovec is struct iovec.
+type Iovec struct{ Base, Length uint64 }
+
+// DecodeIovec reads the first IovecSize bytes of b.
+func DecodeIovec(b []byte) Iovec {
+	return Iovec{Base: binary.LittleEndian.Uint64(b), Length: binary.LittleEndian.Uint64(b[8:])}
+}
+
+// Pollfd is struct pollfd, without its result.
+type Pollfd struct {
+	Descriptor int32
+	Events     Events
+}
+
+// DecodePollfd reads the first PollfdSize bytes of b.
+func DecodePollfd(b []byte) Pollfd {
+	return Pollfd{Descriptor: int32(binary.LittleEndian.Uint32(b)), Events: Events(binary.LittleEndian.Uint16(b[4:]))}
+}
+
+// EncodePollResult sets revents in the struct pollfd in b.
+func EncodePollResult(b []byte, events Events) { binary.LittleEndian.PutUint16(b[6:], uint16(events)) }
+
+// FDSet is an fd_set of any length.
+type FDSet []byte
+
+// Has reports whether a descriptor is in the set.
+func (s FDSet) Has(number int32) bool { return s[number/8]&(1<<(number%8)) != 0 }
+
+// Remove takes a descriptor out of the set.
+func (s FDSet) Remove(number int32) { s[number/8] &^= 1 << (number % 8) }
+
+// EpollEvent is struct epoll_event, which is packed.
+type EpollEvent struct {
+	Events Events
+	Data   uint64
+}
+
+// DecodeEpollEvent reads the first EpollEventSize bytes of b.
+func DecodeEpollEvent(b []byte) EpollEvent {
+	return EpollEvent{Events: Events(binary.LittleEndian.Uint32(b)), Data: binary.LittleEndian.Uint64(b[4:])}
+}
+
+// Encode writes e to the first EpollEventSize bytes of b.
+func (e EpollEvent) Encode(b []byte) {
+	binary.LittleEndian.PutUint32(b, uint32(e.Events))
+	binary.LittleEndian.PutUint64(b[4:], e.Data)
 }

@@ -12,6 +12,7 @@ const (
 	SOCK_DGRAM     = 2
 	SOCK_RAW       = 3
 	SOCK_SEQPACKET = 5
+	SOCK_MAX       = 11
 
 	IPPROTO_IP   = 0
 	IPPROTO_ICMP = 1
@@ -46,6 +47,7 @@ const (
 	MSG_CMSG_CLOEXEC = 0x40000000
 
 	SPLICE_F_NONBLOCK = 0x2
+	SPLICE_F_ALL      = 0xf
 )
 
 // Options and control messages of the level SOL_SOCKET.
@@ -89,6 +91,7 @@ const (
 	IP_TTL                  = 2
 	IP_PKTINFO              = 8
 	IP_MTU_DISCOVER         = 10
+	IP_RECVERR              = 11
 	IP_RECVTTL              = 12
 	IP_RECVTOS              = 13
 	IP_FREEBIND             = 15
@@ -108,6 +111,7 @@ const (
 	IPV6_JOIN_GROUP     = 20
 	IPV6_LEAVE_GROUP    = 21
 	IPV6_MTU_DISCOVER   = 23
+	IPV6_RECVERR        = 25
 	IPV6_V6ONLY         = 26
 	IPV6_RECVPKTINFO    = 49
 	IPV6_PKTINFO        = 50
@@ -155,8 +159,10 @@ const (
 const (
 	SIOCOUTQ       = 0x5411
 	SIOCGIFNAME    = 0x8910
+	SIOCGIFCONF    = 0x8912
 	SIOCGIFFLAGS   = 0x8913
 	SIOCGIFADDR    = 0x8915
+	SIOCGIFBRDADDR = 0x8919
 	SIOCGIFNETMASK = 0x891b
 	SIOCGIFMTU     = 0x8921
 	SIOCGIFHWADDR  = 0x8927
@@ -189,6 +195,17 @@ const (
 	RTA_GATEWAY    = 5
 	RTA_PREFSRC    = 7
 
+	ARPHRD_ETHER      = 1
+	ARPHRD_LOOPBACK   = 772
+	IF_OPER_UP        = 6
+	IFA_F_PERMANENT   = 0x80
+	RT_SCOPE_UNIVERSE = 0
+	RT_SCOPE_LINK     = 253
+	RT_SCOPE_HOST     = 254
+	RT_TABLE_MAIN     = 254
+	RTPROT_BOOT       = 3
+	RTN_UNICAST       = 1
+
 	IFF_UP        = 0x1
 	IFF_BROADCAST = 0x2
 	IFF_LOOPBACK  = 0x8
@@ -202,12 +219,13 @@ const (
 	SockaddrInSize      = 16
 	SockaddrIn6Size     = 28
 	SockaddrUnSize      = 110
-	SockaddrNlSize      = 12
 	SockaddrStorageSize = 128
 	MsghdrSize          = 56
 	MmsghdrSize         = 64
 	CmsghdrSize         = 16
 	NlmsghdrSize        = 16
 	IfreqSize           = 40
-	TCPInfoSize         = 232
+	IfconfSize          = 16
+	UcredSize           = 12
+	FamilySize          = 2 // at the start of every struct sockaddr
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -81,7 +81,8 @@ func (s *Stack) Failed(why error) *Conn {
 
 func (c *Conn) applyOptions(o Options) {
 	c.options = o
-	c.in.window, c.out.capacity = uint64(cmp.Or(o.RecvBuffer, defaultBuffer)), cmp.Or(o.SendBuffer, defaultBuffer)
+	c.in.window = uint64(cmp.Or(o.RecvBuffer, defaultBuffer))
+	c.out.capacity = cmp.Or(o.SendBuffer, defaultBuffer)
 	if o.SendBuffer == 0 && c.isLoopback() {
 		c.out.capacity = loopbackSendBuffer
 	}
@@ -141,6 +142,9 @@ func (c *Conn) TakeError() error {
 // Unread returns the data that Read would return, without consuming it. It is valid until the next call.
 func (c *Conn) Unread() []byte { return c.in.unread.Bytes() }
 
+// BytesReceived returns the length of the incoming stream so far.
+func (c *Conn) BytesReceived() uint64 { return c.in.next }
+
 // Unacked returns the number of bytes that were written and that the peer has not acknowledged.
 func (c *Conn) Unacked() int { return len(c.out.unacked) }
 
@@ -174,7 +178,7 @@ func (c *Conn) ReadError() error {
 	case c.IsReadClosed():
 		return io.EOF
 	}
-	return wasi.EAGAIN
+	return linux.EAGAIN
 }
 
 // Consume drops the first n bytes of Unread.
@@ -189,9 +193,9 @@ func (c *Conn) Write(b []byte) (int, error) {
 	case c.unreported != nil:
 		return 0, c.TakeError()
 	case c.IsWriteClosed():
-		return 0, wasi.EPIPE
+		return 0, linux.EPIPE
 	case c.state != open:
-		return 0, wasi.EAGAIN
+		return 0, linux.EAGAIN
 	}
 	done := 0
 	for done < len(b) && c.failure == nil && c.out.freeSpace() > 0 { // on loopback, sending frees the buffer at once
@@ -199,7 +203,7 @@ func (c *Conn) Write(b []byte) (int, error) {
 		c.flush()
 	}
 	if done == 0 && len(b) > 0 {
-		return 0, wasi.EAGAIN
+		return 0, linux.EAGAIN
 	}
 	return done, nil
 }
@@ -224,7 +228,8 @@ func (c *Conn) maybeUpdateWindow() {
 // CloseWrite ends the outgoing stream. The peer reads io.EOF after the data.
 func (c *Conn) CloseWrite() {
 	if !c.IsWriteClosed() {
-		c.out.ended, c.closedSecond = true, c.in.ended
+		c.out.ended = true
+		c.closedSecond = c.in.ended
 		c.flush()
 	}
 }
@@ -239,9 +244,9 @@ func (c *Conn) Close() {
 	switch {
 	case c.failure != nil:
 	case c.state == dialling:
-		c.becomeFailed(wasi.ECONNABORTED)
+		c.becomeFailed(linux.ECONNABORTED)
 	case !c.IsFinished() && (c.in.unread.Len() > 0 || c.options.ResetOnClose):
-		c.reset(wasi.ECONNABORTED)
+		c.reset(linux.ECONNABORTED)
 		c.stack.deliverLoopback()
 	case c.out.ended:
 		c.flush()
@@ -260,7 +265,6 @@ type Info struct {
 	ClosedSecond     bool // it did so before CloseWrite
 	EndAcked         bool // the peer has acknowledged the end of the outgoing stream
 	BytesAcked       uint64
-	BytesReceived    uint64
 }
 
 // Info returns the connection's state.
@@ -268,6 +272,6 @@ func (c *Conn) Info() Info {
 	return Info{
 		RTT: c.rtt, RTTVar: c.rttVar, RTO: c.retransmitTimeout(), Retries: c.retries, Retransmitted: c.retransmitted,
 		SendBuffer: c.out.capacity, PeerClosed: c.in.ended, ClosedSecond: c.closedSecond, EndAcked: c.out.isAcked(),
-		BytesAcked: c.out.acked, BytesReceived: c.in.next,
+		BytesAcked: c.out.acked,
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
 // Listener accepts connections at an address.
@@ -13,6 +13,8 @@ type Listener struct {
 	Backlog int
 	Options Options // of new connections
 	Notify  func()  // if not nil, called when a connection is ready for Accept
+
+	Arrivals uint64 // connections that have become ready so far
 
 	stack     *Stack
 	local     *inet.Binding
@@ -25,7 +27,7 @@ type Listener struct {
 // socket that shares the address listens already.
 func (s *Stack) Listen(b *inet.Binding, backlog int, o Options) (*Listener, error) {
 	if s.ports.HasConflict(b) {
-		return nil, wasi.EADDRINUSE
+		return nil, linux.EADDRINUSE
 	}
 	b.Listening = true
 	l := &Listener{Backlog: backlog, Options: o, stack: s, local: b}
@@ -71,12 +73,14 @@ func (l *Listener) Close() {
 		return
 	}
 	s, port := l.stack, l.local.Port
-	l.closed, l.local.Listening = true, false
-	if s.listeners[port] = slices.DeleteFunc(s.listeners[port], func(o *Listener) bool { return o == l }); len(s.listeners[port]) == 0 {
+	l.closed = true
+	l.local.Listening = false
+	s.listeners[port] = slices.DeleteFunc(s.listeners[port], func(o *Listener) bool { return o == l })
+	if len(s.listeners[port]) == 0 {
 		delete(s.listeners, port)
 	}
 	for _, c := range l.pending {
-		c.reset(wasi.ECONNABORTED)
+		c.reset(linux.ECONNABORTED)
 	}
 	l.pending = nil
 	s.deliverLoopback()
@@ -89,6 +93,7 @@ func (l *Listener) isFull() bool { return len(l.pending)+l.answering >= l.Backlo
 
 func (l *Listener) enqueue(c *Conn) {
 	l.pending = append(l.pending, c)
+	l.Arrivals++
 	if l.Notify != nil {
 		l.Notify()
 	}

@@ -3,7 +3,7 @@ package tcp
 import (
 	"time"
 
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
 // receive handles a packet of this connection.
@@ -21,7 +21,7 @@ func (c *Conn) receive(m *packet) {
 		c.ackAt = now // the listener waits for it
 	case c.state == answering:
 		if c.listener.closed {
-			c.reset(wasi.ECONNABORTED)
+			c.reset(linux.ECONNABORTED)
 			return
 		}
 		c.becomeOpen(now - m.echo)
@@ -32,7 +32,7 @@ func (c *Conn) receive(m *packet) {
 	}
 	c.handleAck(m, now)
 	if !c.receiveData(m, now) {
-		c.reset(wasi.ECONNRESET)
+		c.reset(linux.ECONNRESET)
 		return
 	}
 	c.flushAndSchedule(now)
@@ -41,11 +41,11 @@ func (c *Conn) receive(m *packet) {
 func (c *Conn) handleReset() {
 	switch {
 	case c.state == dialling:
-		c.becomeFailed(wasi.ECONNREFUSED)
+		c.becomeFailed(linux.ECONNREFUSED)
 	case c.IsFinished():
 		c.stack.removeConn(c)
 	default:
-		c.becomeFailed(wasi.ECONNRESET)
+		c.becomeFailed(linux.ECONNRESET)
 	}
 }
 
@@ -135,9 +135,11 @@ func (c *Conn) sendHandshake() {
 func (c *Conn) send(kind kind, at uint64, data []byte) {
 	m := packet{kind: kind, dialler: c.key.dialled, number: c.key.number, answer: c.answer, at: at, data: data}
 	if m.dialler {
-		m.port, m.from = c.remote.Port, c.local.Port
+		m.port = c.remote.Port
+		m.from = c.local.Port
 	} else {
-		m.port, m.from = c.local.Port, c.remote.Port
+		m.port = c.local.Port
+		m.from = c.remote.Port
 	}
 	if kind == opens {
 		m.route = &route{c.local.IP, c.remote.IP}
@@ -146,7 +148,8 @@ func (c *Conn) send(kind kind, at uint64, data []byte) {
 		m.urgent = end == c.out.limit || end == c.out.written && !c.out.hasAmpleRoom()
 	}
 	m.has, m.room = c.in.buildAck()
-	m.sent, m.echo = c.stack.p.Elapsed(), c.echo
+	m.sent = c.stack.p.Elapsed()
+	m.echo = c.echo
 	c.ackAt = never
 	c.stack.send(c.key.peer, m)
 }
@@ -157,7 +160,8 @@ func (c *Conn) becomeOpen(rtt time.Duration) {
 	}
 	c.state = open
 	c.sampleRTT(rtt)
-	c.expectsAck, c.retries = false, 0
+	c.expectsAck = false
+	c.retries = 0
 }
 
 // reset aborts the connection, and tells the peer.
@@ -172,10 +176,12 @@ func (c *Conn) becomeFailed(why error) {
 	if c.state == answering {
 		c.listener.answering--
 	}
-	c.failure, c.unreported = why, why
-	if why == wasi.ECONNRESET && c.in.ended && !c.out.ended { // Linux's answer in CLOSE-WAIT
-		c.unreported = wasi.EPIPE
+	c.failure = why
+	c.unreported = why
+	if why == linux.ECONNRESET && c.in.ended && !c.out.ended { // Linux's answer in CLOSE-WAIT
+		c.unreported = linux.EPIPE
 	}
-	c.out.unacked, c.in.early = nil, nil
+	c.out.unacked = nil
+	c.in.early = nil
 	c.stack.removeConn(c)
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -65,16 +65,18 @@ func (s *Stack) Unbind(b *inet.Binding) { s.ports.Release(b) }
 // has both addresses.
 func (s *Stack) Dial(from inet.Binding, node sim.NodeID, to inet.Addr, o Options) (*Conn, error) {
 	if from.Port != 0 && s.hasConn(from.Addr, to) {
-		return nil, wasi.EADDRNOTAVAIL
+		return nil, linux.EADDRNOTAVAIL
 	}
 	s.number++
 	c := s.newConn(key{node, true, s.number}, dialling, o)
-	c.local, c.remote, c.ephemeral = inheritBinding(&from, from.IP), to, from.Port == 0
+	c.local = inheritBinding(&from, from.IP)
+	c.remote = to
+	c.ephemeral = from.Port == 0
 	if !c.ephemeral {
 		s.ports.Share(&c.local)
 	} else if s.ports.Bind(&c.local) != nil {
 		s.removeConn(c)
-		return nil, wasi.EADDRNOTAVAIL
+		return nil, linux.EADDRNOTAVAIL
 	}
 	c.sendHandshake()
 	c.flush()
@@ -134,8 +136,10 @@ func (s *Stack) maybeAnswer(from sim.NodeID, m *packet) {
 	default:
 		s.number++
 		c := s.newConn(key{from, false, m.number}, answering, l.Options)
-		c.answer, c.listener = s.number, l
-		c.local, c.remote = inheritBinding(l.local, m.route.to), remote
+		c.answer = s.number
+		c.listener = l
+		c.local = inheritBinding(l.local, m.route.to)
+		c.remote = remote
 		s.ports.Share(&c.local)
 		c.echo = m.sent
 		c.out.handleAck(m.has, uint64(m.room))
@@ -169,7 +173,8 @@ func (s *Stack) deliverLoopback() {
 		s.receive(s.p.ID(), &m)
 	}
 	clear(s.looped)
-	s.looped, s.looping = s.looped[:0], false
+	s.looped = s.looped[:0]
+	s.looping = false
 }
 
 // Due returns the time of Elapsed, possibly past, at which Tick has work to do, or false if there is none. An owner that calls Tick
@@ -196,7 +201,9 @@ func (s *Stack) enterTimeWait(c *Conn, now time.Duration) {
 	if c.ephemeral || c.closedSecond {
 		s.ports.Release(&c.local)
 	}
-	c.forgetAt, c.in.unread, c.out.unacked = now+timeWait, bytes.Buffer{}, nil
+	c.forgetAt = now + timeWait
+	c.in.unread = bytes.Buffer{}
+	c.out.unacked = nil
 	s.timeWait = append(s.timeWait, c)
 }
 

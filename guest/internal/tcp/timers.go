@@ -3,7 +3,7 @@ package tcp
 import (
 	"time"
 
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 )
 
 // Timing says how a stack retransmits, and when it gives up.
@@ -73,7 +73,9 @@ func (t *timers) sampleRTT(rtt time.Duration) {
 // armRetransmit starts the retransmission timer, unless it is running.
 func (c *Conn) armRetransmit(now time.Duration) {
 	if !c.expectsAck {
-		c.expectsAck, c.retries, c.stalledAt = true, 0, now
+		c.expectsAck = true
+		c.retries = 0
+		c.stalledAt = now
 		c.scheduleRetry(now)
 	}
 }
@@ -90,7 +92,8 @@ func (c *Conn) armKeepAlive() {
 	c.expectsAck = false
 	switch {
 	case !c.options.KeepAlive:
-		c.retryAt, c.probes = never, 0
+		c.retryAt = never
+		c.probes = 0
 	case c.probes == 0:
 		c.retryAt = max(c.heardAt, c.keepAliveFrom) + c.options.KeepIdle
 	}
@@ -103,16 +106,20 @@ func (c *Conn) handleAck(m *packet, now time.Duration) {
 	if m.has > out.acked {
 		c.sampleRTT(now - m.echo)
 	}
-	c.heardAt, c.probes = now, 0
+	c.heardAt = now
+	c.probes = 0
 	switch progress := out.handleAck(m.has, m.has+uint64(m.room)); {
 	case progress:
-		c.expectsAck, c.retries, c.duplicateAcks = false, 0, 0
+		c.expectsAck = false
+		c.retries = 0
+		c.duplicateAcks = 0
 		if out.acked < c.recoverTo {
 			c.retransmit()
 		}
 	case inFlight && m.kind == carries && len(m.data) == 0:
 		// The peer gets packets, but not the one that it needs. Three may overtake it; then it is lost.
-		if c.duplicateAcks++; c.duplicateAcks == 3 {
+		c.duplicateAcks++
+		if c.duplicateAcks == 3 {
 			c.recoverTo = out.sent
 			c.retransmit()
 		}
@@ -131,12 +138,12 @@ func (c *Conn) handleTimer(now time.Duration) {
 	switch {
 	case c.retryAt > now:
 	case c.expectsAck && c.hasTimedOut(now):
-		c.becomeFailed(wasi.ETIMEDOUT)
+		c.becomeFailed(linux.ETIMEDOUT)
 		return
 	case c.expectsAck:
 		c.retry(now)
 	case c.hasKeepAliveFailed(now):
-		c.reset(wasi.ETIMEDOUT)
+		c.reset(linux.ETIMEDOUT)
 		return
 	default:
 		c.probes++
@@ -182,7 +189,8 @@ func (c *Conn) retry(now time.Duration) {
 		c.sendHandshake()
 		return
 	}
-	c.out.next, c.recoverTo = c.out.acked, 0
+	c.out.next = c.out.acked
+	c.recoverTo = 0
 	if data, last := c.out.packet(c.out.next); len(data) == 0 && !last {
 		c.send(probes, c.out.next, nil)
 	}

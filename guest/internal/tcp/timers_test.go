@@ -9,7 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -96,7 +96,7 @@ func (c client) connect(o Options) *Conn {
 func (c client) requireTimeout(conn *Conn, after time.Duration) {
 	took := c.serve(time.Hour, conn.HasError)
 	assert.InDelta(c.t, after.Seconds(), took.Seconds(), after.Seconds()/100)
-	require.Equal(c.t, wasi.ETIMEDOUT, conn.TakeError())
+	require.Equal(c.t, linux.ETIMEDOUT, conn.TakeError())
 }
 
 // fill writes until the peer's window and the send buffer are full.
@@ -132,7 +132,7 @@ func TestUnacknowledgedData(t *testing.T) {
 				assert.Equal(t, 2*time.Minute, c.lost[15]-c.lost[14])
 			}
 			_, err = conn.Write([]byte("x"))
-			assert.Equal(t, wasi.EPIPE, err)
+			assert.Equal(t, linux.EPIPE, err)
 		})
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -70,7 +70,7 @@ func (s *Stack) Receive(from sim.NodeID, msg sim.Message) bool {
 		s.deliver(from, m)
 	case *refusal:
 		if k := s.findSocket(m.from, m.to); k != nil && k.IsConnected() {
-			k.err = wasi.ECONNREFUSED
+			k.err = linux.ECONNREFUSED
 		}
 	default:
 		return false
@@ -137,6 +137,7 @@ type Socket struct {
 	Local      inet.Binding // its port must not change between Bind and Unbind
 	Remote     inet.Addr    // the only peer of a connected socket; otherwise the zero value
 	RecvBuffer int
+	Arrivals   uint64 // datagrams that were queued so far
 
 	stack    *Stack
 	queue    []*Datagram
@@ -161,7 +162,8 @@ func (k *Socket) Bind() error {
 func (k *Socket) Unbind() {
 	s, port := k.stack, k.Local.Port
 	s.ports.Release(&k.Local)
-	if s.sockets[port] = slices.DeleteFunc(s.sockets[port], func(o *Socket) bool { return o == k }); len(s.sockets[port]) == 0 {
+	s.sockets[port] = slices.DeleteFunc(s.sockets[port], func(o *Socket) bool { return o == k })
+	if len(s.sockets[port]) == 0 {
 		delete(s.sockets, port)
 	}
 }
@@ -177,7 +179,7 @@ func (k *Socket) Close() {
 // Join makes the node receive a multicast group. It fails with EADDRINUSE if the socket is a member already.
 func (k *Socket) Join(group inet.IP) error {
 	if slices.Contains(k.groups, group) {
-		return wasi.EADDRINUSE
+		return linux.EADDRINUSE
 	}
 	k.groups = append(k.groups, group)
 	k.stack.groups[group]++
@@ -188,7 +190,7 @@ func (k *Socket) Join(group inet.IP) error {
 func (k *Socket) Leave(group inet.IP) error {
 	i := slices.Index(k.groups, group)
 	if i < 0 {
-		return wasi.EADDRNOTAVAIL
+		return linux.EADDRNOTAVAIL
 	}
 	k.groups = slices.Delete(k.groups, i, i+1)
 	k.stack.groups[group]--
@@ -213,7 +215,7 @@ func (k *Socket) rank() int {
 // The socket must be bound. Send fails with EMSGSIZE, or with the error of TakeError.
 func (k *Socket) Send(from inet.IP, to inet.Addr, data []byte, nodes ...sim.NodeID) error {
 	if len(data) > MaxPayload6 || len(data) > MaxPayload4 && to.IP.Is4() {
-		return wasi.EMSGSIZE
+		return linux.EMSGSIZE
 	}
 	if err := k.TakeError(); err != nil {
 		return err
@@ -231,6 +233,7 @@ func (k *Socket) enqueue(m *Datagram) {
 		return
 	}
 	k.occupied += size
+	k.Arrivals++
 	k.queue = append(k.queue, m)
 }
 
