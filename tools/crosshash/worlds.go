@@ -18,7 +18,9 @@ func worlds(files []string) (list []*harness.Scenario) {
 		file, programs, _ := strings.Cut(file, ",") // which are compiled already
 		w, err := world.Read(file)
 		if err == nil {
-			w.Program, w.Workload.Program, _ = strings.Cut(programs, ",")
+			if programs != "" {
+				w.Program, w.Workload.Program, _ = strings.Cut(programs, ",")
+			}
 			var s *harness.Scenario
 			if s, err = w.Scenario(context.Background(), os.Stderr); err == nil {
 				list = append(list, s)
