@@ -75,16 +75,6 @@ func (p *Process) SetTasks(t Tasks) { p.exec.Tasks = t }
 // FatalSignal returns the signal with which the program of p was killed from outside, or 0. None of its threads may run any more.
 func (p *Process) FatalSignal() int { return p.program.fatal }
 
-// Credentials are the user and group IDs of a process.
-type Credentials struct {
-	UID, EffectiveUID, SavedUID uint32
-	GID, EffectiveGID, SavedGID uint32
-	Groups                      []uint32 // never modified in place, since forks share it
-}
-
-// Credentials returns the IDs of the process.
-func (p *Process) Credentials() Credentials { return p.credentials }
-
 // Name returns the command name, as ps shows it.
 func (p *Process) Name() string { return p.commandName() }
 
@@ -92,6 +82,7 @@ func (p *Process) Name() string { return p.commandName() }
 func (p *Process) ReplaceImage(executable *MappedFile, name string, args, env []string) {
 	p.current = p
 	p.executable = executable.Path()
+	p.credentials.applyExecutable(executable.file.Node, p.settings.noNewPrivileges != 0)
 	p.settings.name = name
 	p.settings.dumpable = 1
 	p.settings.keepCapabilities = 0

@@ -32,23 +32,30 @@ func (p *Process) OpenForMapping(number int32, sharesStores bool) (*MappedFile, 
 		return nil, linux.EBADF
 	}
 	f, ok := open.(*openFile)
-	switch {
-	case !ok:
+	if !ok {
 		return nil, linux.ENODEV
-	case !f.mayRead() || sharesStores && !f.mayWrite():
-		return nil, linux.EACCES
-	case f.Type() == linux.S_IFCHR && f.Device == zeroDevice:
-		return nil, nil
-	case !f.IsRegular() || f.Mount.Kind == vfs.Virtual:
-		return nil, linux.ENODEV
+	}
+	if err := f.checkMappable(sharesStores); err != nil || !f.IsRegular() {
+		return nil, err
 	}
 	f.NoteAccess()
 	retain(f)
 	return &MappedFile{file: f}, nil
 }
 
+// CheckMapFlags returns the error of mmap for its flags, such as MAP_SYNC. f is nil for anonymous memory and for /dev/zero.
+func CheckMapFlags(flags int32, f *MappedFile) error {
+	if f == nil {
+		return checkMapFlags(flags, nil)
+	}
+	return checkMapFlags(flags, f.file)
+}
+
 // OpenExecutable returns the file at a path, with the arguments and errors of execveat.
 func (p *Process) OpenExecutable(directory int32, name string, flags int32) (*MappedFile, error) {
+	if flags&^lookupFlags != 0 {
+		return nil, linux.EINVAL
+	}
 	p.current = p
 	n := p.cwd
 	if directory != linux.AT_FDCWD && !path.IsAbs(name) {
@@ -59,18 +66,19 @@ func (p *Process) OpenExecutable(directory int32, name string, flags int32) (*Ma
 	}
 	var err error
 	if name != "" || flags&linux.AT_EMPTY_PATH == 0 {
-		n, err = p.fs.Lookup(n, name, flags&linux.AT_SYMLINK_NOFOLLOW == 0)
+		n, err = p.fs.LookupAs(p.fileUser(), n, name, flags&linux.AT_SYMLINK_NOFOLLOW == 0)
 	}
 	switch {
 	case err != nil:
 		return nil, err
 	case n.IsSymlink():
 		return nil, linux.ELOOP
-	case !n.IsRegular() || n.Mode&0o111 == 0:
+	case !n.IsRegular() || !p.fileUser().MayExecute(n):
 		return nil, linux.EACCES
 	}
 	p.fs.maps.writeBack(n, vfs.WholeFile)
 	f := p.fs.newOpenFile(n, linux.O_RDONLY)
+	p.fs.notify(n, linux.IN_OPEN)
 	retain(f)
 	return &MappedFile{file: f}, nil
 }
@@ -84,17 +92,23 @@ func (f *MappedFile) Inode() uint64 { return f.file.Number }
 // Size returns the number of bytes in the file.
 func (f *MappedFile) Size() int64 { return f.file.Size() }
 
-// MayWrite reports whether the file was opened for writing.
-func (f *MappedFile) MayWrite() bool { return f.file.mayWrite() }
+// MayWrite reports whether a shared map of the file may become writable.
+func (f *MappedFile) MayWrite() bool { return f.file.mayStore() }
 
-// HostPath returns the file of the host that has the same content, or "" if there is none.
-func (f *MappedFile) HostPath() string { return f.file.HostPath() }
+// HostPath returns the file of the host that has the same content, or "" if there is none. Config.ReadRootFile hears of it.
+func (f *MappedFile) HostPath() string {
+	if f.file.IsInLayer() {
+		f.file.fs.maps.writeBack(f.file.Node, vfs.WholeFile) // a store ends the likeness
+	}
+	return f.file.HostPath()
+}
 
 // ReadAt implements io.ReaderAt.
 func (f *MappedFile) ReadAt(b []byte, off int64) (int, error) {
 	if off < 0 {
 		return 0, linux.EINVAL
 	}
+	f.file.fs.maps.writeBack(f.file.Node, volume.Extent{Off: off, End: off + int64(len(b))})
 	n, err := f.file.ReadAt(b, off)
 	if err == nil && n < len(b) {
 		err = io.EOF
@@ -182,8 +196,7 @@ func (t *Thread) SyncMaps(ranges []MappedRange, durable bool) (result int64, blo
 				handles = append(handles, &f.Handle)
 			}
 		}
-		const dataOnly = true
-		return c.syncFiles(0, dataOnly, handles...)
+		return c.syncFiles(0, syncDataOnly, handles...)
 	})
 	return t.beginCall(sync, uint64(linux.CallNumber("msync")), new([6]uint64))
 }

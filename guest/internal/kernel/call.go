@@ -26,9 +26,10 @@ type call struct {
 	deadline    time.Duration // a time of Monotonic, or Never
 	finish      handler
 	onSignal    interruption
-	afterSignal handler // stores the remaining time of an interrupted call; may be nil
-	held        file    // has a reference until finish returns or the call is cancelled; may be nil
-	timedOut    bool    // the file's timeout has expired, so the call must not block again
+	afterSignal handler      // stores the remaining time of an interrupted call; may be nil
+	held        file         // has a reference until finish returns or the call is cancelled; may be nil
+	timedOut    bool         // the file's timeout has expired, so the call must not block again
+	awaitedLock *lockRequest // for the detection of deadlocks; may be nil
 }
 
 type (

@@ -1,7 +1,6 @@
 package kernel
 
 import (
-	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -20,9 +19,9 @@ var inotifyCalls = handlers{
 type inotify struct {
 	description
 	fs        *fileSystem
-	watches   []inotifyWatch
-	lastWatch int32
-	events    [][]byte // each a struct inotify_event
+	watches   []inotifyWatch       // at most one for each file
+	lastWatch int32                // IDs are not reused
+	events    []linux.InotifyEvent // oldest first; no two neighbours are equal
 }
 
 type inotifyWatch struct {
@@ -31,7 +30,7 @@ type inotifyWatch struct {
 	mask uint32
 }
 
-const mostInotifyEvents = 16384
+const maxInotifyEvents = 16384
 
 func (c *call) createInotify(flags uint32) (int64, error) {
 	if flags&^(linux.O_CLOEXEC|linux.O_NONBLOCK) != 0 {
@@ -50,13 +49,15 @@ func (c *call) inotify() (*inotify, error) {
 	return nil, linux.EINVAL
 }
 
+// addInotifyWatch watches an inode, whatever names it gets later. If it has a watch already, only that one's mask changes.
 func addInotifyWatch(c *call) (int64, error) {
+	mask := uint32(c.args[2])
 	in, err := c.inotify()
-	mask, flags := uint32(c.args[2]), int32(0)
+	var flags int32
 	switch {
 	case err != nil:
 		return 0, err
-	case mask == 0, mask&linux.IN_MASK_ADD != 0 && mask&linux.IN_MASK_CREATE != 0:
+	case mask == 0, mask&^linux.ALL_INOTIFY_BITS != 0, mask&linux.IN_MASK_ADD != 0 && mask&linux.IN_MASK_CREATE != 0:
 		return 0, linux.EINVAL
 	case mask&linux.IN_DONT_FOLLOW != 0:
 		flags = noFollow
@@ -69,9 +70,11 @@ func addInotifyWatch(c *call) (int64, error) {
 	switch {
 	case mask&linux.IN_ONLYDIR != 0 && !n.IsDir():
 		return 0, linux.ENOTDIR
+	case !c.fileUser().May(n, linux.R_OK):
+		return 0, linux.EACCES
 	case i < 0:
 		in.lastWatch++
-		in.watches = append(in.watches, inotifyWatch{in.lastWatch, n, mask})
+		in.watches = append(in.watches, inotifyWatch{id: in.lastWatch, node: n, mask: mask})
 		return int64(in.lastWatch), nil
 	case mask&linux.IN_MASK_CREATE != 0:
 		return 0, linux.EEXIST
@@ -83,11 +86,12 @@ func addInotifyWatch(c *call) (int64, error) {
 }
 
 func removeInotifyWatch(c *call) (int64, error) {
+	id := c.int32(1)
 	in, err := c.inotify()
 	if err != nil {
 		return 0, err
 	}
-	i := slices.IndexFunc(in.watches, func(w inotifyWatch) bool { return w.id == c.int32(1) })
+	i := slices.IndexFunc(in.watches, func(w inotifyWatch) bool { return w.id == id })
 	if i < 0 {
 		return 0, linux.EINVAL
 	}
@@ -110,22 +114,14 @@ type inotifyEvent struct {
 	unlinked     bool // the file no longer has this name
 }
 
+// enqueue merges an event with an equal one before it, as Linux does. That also keeps a full queue at one IN_Q_OVERFLOW.
 func (in *inotify) enqueue(id int32, e inotifyEvent) {
-	const header = 16
-	if len(in.events) >= mostInotifyEvents {
-		id, e = -1, inotifyEvent{mask: linux.IN_Q_OVERFLOW}
+	event := linux.InotifyEvent{Watch: id, Mask: e.mask, Cookie: e.cookie, Name: e.name}
+	if len(in.events) >= maxInotifyEvents {
+		event = linux.InotifyEvent{Watch: -1, Mask: linux.IN_Q_OVERFLOW}
 	}
-	padded := 0
-	if e.name != "" {
-		padded = (len(e.name) + header) &^ (header - 1)
-	}
-	b := make([]byte, header+padded)
-	for i, field := range [...]uint32{uint32(id), e.mask, e.cookie, uint32(padded)} {
-		binary.LittleEndian.PutUint32(b[4*i:], field)
-	}
-	copy(b[header:], e.name)
-	if len(in.events) == 0 || !bytes.Equal(in.events[len(in.events)-1], b) { // Linux merges an event with an equal one before it
-		in.events = append(in.events, b)
+	if len(in.events) == 0 || in.events[len(in.events)-1] != event {
+		in.events = append(in.events, event)
 	}
 }
 
@@ -133,8 +129,9 @@ func (in *inotify) read(b []byte) (n int, err error) {
 	if len(in.events) == 0 {
 		return 0, linux.EAGAIN
 	}
-	for ; len(in.events) > 0 && len(in.events[0]) <= len(b)-n; in.events = in.events[1:] {
-		n += copy(b[n:], in.events[0])
+	for ; len(in.events) > 0 && in.events[0].Size() <= len(b)-n; in.events = in.events[1:] {
+		in.events[0].Encode(b[n:])
+		n += in.events[0].Size()
 	}
 	if n == 0 {
 		return 0, linux.EINVAL
@@ -150,10 +147,15 @@ func (in *inotify) poll() linux.Events {
 }
 
 func (in *inotify) ioctl(c *call) (int64, error) {
-	if uint32(c.args[1]) != linux.FIONREAD {
+	request, address := uint32(c.args[1]), c.args[2]
+	if request != linux.FIONREAD {
 		return 0, linux.ENOTTY
 	}
-	c.putUint32(2, uint32(len(bytes.Join(in.events, nil))))
+	queued := 0
+	for _, e := range in.events {
+		queued += e.Size()
+	}
+	binary.LittleEndian.PutUint32(c.bytesAt(address, 4), uint32(queued))
 	return 0, nil
 }
 

@@ -13,7 +13,7 @@ import (
 // fileMappings keeps the memory maps of all processes coherent with the files that they show.
 type fileMappings struct {
 	machine   *Machine
-	mappings  []*mapping    // each holds a reference to its file; write-backs follow this order
+	mappings  []*mapping    // each with an owner holds a reference to its file; write-backs follow this order
 	wroteBack time.Duration // the time of Elapsed of the latest periodic write-back
 }
 
@@ -26,7 +26,7 @@ type mapping struct {
 	file    *openFile
 	owner   *Process // nil if pages is set
 	address int64    // in the owner's address space
-	offset  int64    // in the file
+	offset  int64    // in the file; a multiple of the page size
 	memory  []byte   // whole pages
 	// claimed is the length that the program asked for, if that is more than the process has room for. The rest lies beyond the end of
 	// the file, where Linux allows no access either. It is 0 for other mappings.
@@ -36,12 +36,14 @@ type mapping struct {
 	sparse bool
 
 	shared   bool
-	writable bool    // now or earlier
-	clean    []*page // of a shared, writable mapping: the file's pages as it last saw them; nil stands for zeros
+	writable bool // now or earlier
+	// clean has, for each page of the memory, the file's content as the mapping last saw it; nil stands for zeros. A page is dirty
+	// exactly if it differs from that. The slice is nil unless the mapping is shared and writable.
+	clean []*page
 
-	// pages, if set, is the memory. It has the whole file, for so many MappedFiles.
+	// pages, if set, provides the memory, which then has the whole file and follows its size. A file has at most one such mapping.
 	pages Pages
-	users int
+	users int // the MappedFiles that share pages; the mapping ends with the last
 
 	failed bool // the file's last sync failed, so the disk may take back what it shows
 }
@@ -93,14 +95,16 @@ func (m *mapping) startTracking() {
 // noteClean records that the file has data where the memory has the offset at.
 func (m *mapping) noteClean(data []byte, at int64) {
 	for m.clean != nil && len(data) > 0 {
-		part, clean := data[:min(int64(len(data)), linux.PageSize-at%linux.PageSize)], &m.clean[at/linux.PageSize]
+		part := data[:min(int64(len(data)), linux.PageSize-at%linux.PageSize)]
+		clean := &m.clean[at/linux.PageSize]
 		if *clean == nil && !isZero(part) {
 			*clean = new(page)
 		}
 		if *clean != nil {
 			copy((*clean)[at%linux.PageSize:], part)
 		}
-		data, at = data[len(part):], at+int64(len(part))
+		data = data[len(part):]
+		at += int64(len(part))
 	}
 }
 
@@ -141,7 +145,7 @@ func (s *fileMappings) writeBackAll() {
 // maybeWriteBack writes back all mappings once in writeBackPeriod. A small file with several is written back each time, since another
 // goroutine may be waiting to see a store through a second mapping.
 func (s *fileMappings) maybeWriteBack() {
-	const small = 64 * linux.PageSize
+	const maxAliasedBytes = 64 * linux.PageSize
 	due := len(s.mappings) > 0 && s.machine.Elapsed() >= s.wroteBack+writeBackPeriod
 	if due {
 		s.wroteBack = s.machine.Elapsed()
@@ -151,7 +155,7 @@ func (s *fileMappings) maybeWriteBack() {
 			continue // all maps see the stores, and no crash can keep them
 		}
 		isAlias := func(other *mapping) bool { return other != m && other.file.Node == m.file.Node }
-		if due || m.clean != nil && m.file.Size() <= small && slices.ContainsFunc(s.mappings, isAlias) {
+		if due || m.clean != nil && m.file.Size() <= maxAliasedBytes && slices.ContainsFunc(s.mappings, isAlias) {
 			s.writeBackMapping(m, vfs.WholeFile)
 		}
 	}
@@ -167,11 +171,13 @@ func (s *fileMappings) writeBackMapping(m *mapping, e volume.Extent) {
 		s.writeBackRange(m, e)
 		return
 	}
-	for _, touched := range intersect(m.pages.Touched(), e) { // reading a hole would make the host allocate it
+	for _, touched := range m.listTouched(e) {
 		s.writeBackRange(m, touched)
 	}
 }
 
+// writeBackRange writes dirty pages in ascending order. A page is noted as clean last, because the other mappings need its old content
+// to tell which bytes were stored.
 func (s *fileMappings) writeBackRange(m *mapping, e volume.Extent) {
 	_, size := m.overlap(volume.Extent{End: m.file.Size()})
 	from, to := m.overlap(e)
@@ -202,10 +208,13 @@ func (s *fileMappings) copyDirtyPages() (pages []volume.Page) {
 		if m.clean == nil || m.file.Mount.Kind != vfs.Disk {
 			continue
 		}
-		_, size := m.overlap(volume.Extent{End: m.file.Size()})
-		for at := int64(0); at < size; at += linux.PageSize {
-			if now := m.memory[at:min(at+linux.PageSize, size)]; !bytes.Equal(now, m.cleanPage(at)[:len(now)]) {
-				pages = append(pages, volume.Page{Inode: m.file.Number, Off: m.offset + at, Data: slices.Clone(now)})
+		for _, touched := range m.listTouched(volume.Extent{End: m.file.Size()}) {
+			from, to := m.overlap(touched)
+			for at := roundDown(from); at < to; at += linux.PageSize {
+				now := m.memory[at:min(at+linux.PageSize, to)]
+				if !bytes.Equal(now, m.cleanPage(at)[:len(now)]) {
+					pages = append(pages, volume.Page{Inode: m.file.Number, Off: m.offset + at, Data: slices.Clone(now)})
+				}
 			}
 		}
 	}
@@ -228,32 +237,53 @@ func (m *mapping) showStores(now, was []byte, off int64) {
 
 // showWrite copies a write to a file into its mappings.
 func (s *fileMappings) showWrite(n *vfs.Node, data []byte, off int64) {
-	for _, m := range s.mappings {
-		if m.file.Node != n {
-			continue
-		}
-		m.fitFile()
-		s.checkRoom(m)
-		s.machine.current.maybeDie()
-		if from, to := m.overlap(volume.Extent{Off: off, End: off + int64(len(data))}); from < to && m.followsFile() {
+	s.updateMappings(n, func(m *mapping) {
+		from, to := m.overlap(volume.Extent{Off: off, End: off + int64(len(data))})
+		if from < to && m.followsFile() {
 			copy(m.memory[from:to], data[m.offset+from-off:])
 			m.noteClean(m.memory[from:to], from)
 		}
-	}
+	})
 }
 
 // showZeros clears a range of a file, which may be empty, in its mappings.
 func (s *fileMappings) showZeros(n *vfs.Node, e volume.Extent) {
+	s.updateMappings(n, func(m *mapping) { m.clearRange(e) })
+}
+
+// updateMappings shows a change of a file in each of its mappings. If the file has outgrown one of the caller's, the caller dies
+// only afterwards: a mapping that missed the change would undo it at its next write-back.
+func (s *fileMappings) updateMappings(n *vfs.Node, show func(*mapping)) {
+	isMapped := false
 	for _, m := range s.mappings {
 		if m.file.Node == n {
+			isMapped = true
 			m.fitFile()
 			s.checkRoom(m)
-			s.machine.current.maybeDie()
-			from, to := m.overlap(e)
-			clearTouched(m.memory[from:to])
-			m.noteClean(m.memory[from:to], from)
+			show(m)
 		}
 	}
+	if isMapped {
+		s.machine.current.maybeDie()
+	}
+}
+
+// clearRange zeroes the memory that shows a range of the file, and notes it as clean.
+func (m *mapping) clearRange(e volume.Extent) {
+	for _, touched := range m.listTouched(e) {
+		from, to := m.overlap(touched)
+		clearTouched(m.memory[from:to])
+		m.noteClean(m.memory[from:to], from)
+	}
+}
+
+// listTouched returns the parts of a range of the file in which the memory may differ from zero. To read the rest of shared pages
+// would make the host allocate it.
+func (m *mapping) listTouched(e volume.Extent) volume.Extents {
+	if m.pages == nil || e.Off >= e.End {
+		return volume.Extents{e}
+	}
+	return intersect(m.pages.Touched(), e)
 }
 
 // checkRoom sends the process SIGKILL, as one that is out of memory, if a file has outgrown the part of its mapping that exists.
@@ -268,7 +298,8 @@ func (s *fileMappings) checkRoom(m *mapping) {
 func (m *mapping) needed() int64 {
 	const margin = 16 << 20 // for stores that have not been written back
 	end := m.file.Size()
-	if extents := m.file.Extents(); m.sparse && len(extents) == 0 {
+	extents := m.file.Extents()
+	if m.sparse && len(extents) == 0 {
 		end = min(end, margin)
 	} else if m.sparse {
 		end = min(end, extents[len(extents)-1].End+margin)
@@ -280,7 +311,8 @@ func (s *fileMappings) reportShortMapping() {
 	s.machine.ReportUnsupported("mmap(file larger than memory)")
 }
 
-// noteSyncResult takes the outcome of a sync of a file, or of all if n is nil.
+// noteSyncResult takes the outcome of a sync of a file, or of all if n is nil. A failure may have reverted the file, so its mappings
+// are reloaded, after the stores since the start of the sync have been saved.
 func (s *fileMappings) noteSyncResult(n *vfs.Node, err error) {
 	for _, m := range s.mappings {
 		if err == nil || n == nil || m.file.Node == n {
@@ -291,6 +323,7 @@ func (s *fileMappings) noteSyncResult(n *vfs.Node, err error) {
 	s.reloadFailed()
 }
 
+// writeBackFailed saves the stores that reloadFailed would overwrite.
 func (s *fileMappings) writeBackFailed() {
 	for _, m := range s.mappings {
 		if m.failed {
@@ -299,10 +332,11 @@ func (s *fileMappings) writeBackFailed() {
 	}
 }
 
+// reloadFailed makes mappings agree with files that a failed sync may have reverted.
 func (s *fileMappings) reloadFailed() {
 	for _, m := range s.mappings {
 		if m.failed && m.followsFile() {
-			clearTouched(m.memory)
+			m.clearRange(vfs.WholeFile)
 			_ = m.load() // an unreadable sector shows zeros
 			m.startTracking()
 		}

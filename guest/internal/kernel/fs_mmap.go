@@ -18,9 +18,9 @@ var mapCalls = handlers{
 	"madvise":    adviseOnMemory,
 	"mincore":    findResidentPages,
 	"mlock":      returnZero, // nothing is ever swapped out
-	"mlock2":     returnZero,
+	"mlock2":     lockMemory,
 	"munlock":    returnZero,
-	"mlockall":   returnZero,
+	"mlockall":   lockAllMemory,
 	"munlockall": returnZero,
 }
 
@@ -29,7 +29,7 @@ type addressSpace struct {
 	*fileMappings   // the machine's; those that the process owns lie in used
 	process         *Process
 	free            volume.Extents // all zeros
-	used            volume.Extents
+	used            volume.Extents // disjoint from free; together they are all that Memory.Grow has returned
 	sharedAnonymous volume.Extents // the parts of used that MADV_DONTNEED keeps, though they show no file
 }
 
@@ -72,7 +72,16 @@ func (s *addressSpace) grow(length int64) (volume.Extent, bool) {
 	return volume.Extent{Off: int64(address), End: int64(address) + length}, ok
 }
 
-func (s *addressSpace) take(r volume.Extent) { s.free, s.used = s.free.Remove(r), s.used.Add(r) }
+func (s *addressSpace) markUsed(r volume.Extent) {
+	s.free = s.free.Remove(r)
+	s.used = s.used.Add(r)
+}
+
+// markFree takes a range that has been zeroed.
+func (s *addressSpace) markFree(r volume.Extent) {
+	s.used = s.used.Remove(r)
+	s.free = s.free.Add(r)
+}
 
 // splitAt makes sure that no mapping of a file has pages on both sides of an address.
 func (s *addressSpace) splitAt(address int64) {
@@ -82,10 +91,14 @@ func (s *addressSpace) splitAt(address int64) {
 	if i < 0 {
 		return
 	}
-	head, tail := s.mappings[i], *s.mappings[i]
+	head := s.mappings[i]
+	tail := *head
 	at := address - head.address
-	tail.address, tail.offset, tail.memory, tail.claimed = address, head.offset+at, head.memory[at:], max(head.claimed-at, 0)
-	if head.memory, head.claimed = head.memory[:at], 0; head.clean != nil {
+	tail.address = address
+	tail.offset += at
+	head.memory, tail.memory = head.memory[:at], head.memory[at:]
+	head.claimed, tail.claimed = 0, max(head.claimed-at, 0)
+	if head.clean != nil {
 		head.clean, tail.clean = head.clean[:at/linux.PageSize], head.clean[at/linux.PageSize:]
 	}
 	retain(tail.file)
@@ -109,18 +122,19 @@ func (s *addressSpace) isolate(r volume.Extent) []*mapping {
 	return s.overlapping(r)
 }
 
+// unmap frees a range. Stores reach their file before it is released, since that may drop a lock that guards them.
 func (s *addressSpace) unmap(r volume.Extent) {
 	for _, m := range s.isolate(r) {
 		s.writeBackMapping(m, vfs.WholeFile)
 		clearTouched(m.backed())
 		s.mappings = slices.DeleteFunc(s.mappings, func(other *mapping) bool { return other == m })
-		s.free, s.used = s.free.Add(m.addresses()), s.used.Remove(m.addresses())
+		s.markFree(m.addresses())
 		release(m.file)
 	}
 	s.sharedAnonymous = s.sharedAnonymous.Remove(r)
 	for _, part := range intersect(s.used, r) {
 		clearTouched(s.bytes(part))
-		s.free, s.used = s.free.Add(part), s.used.Remove(part)
+		s.markFree(part)
 	}
 }
 
@@ -145,15 +159,15 @@ func intersect(set volume.Extents, r volume.Extent) (parts volume.Extents) {
 	return parts
 }
 
-// mostMapped bounds addresses and lengths, as the 47 bits of x86-64 do.
-const mostMapped = 1 << 47
+// maxMappedBytes bounds addresses and lengths, as the 47 bits of x86-64 do.
+const maxMappedBytes = 1 << 47
 
-// pages returns the range whose address and length are arguments 0 and 1. It ends where a mapping with a claimed length does.
-func (c *call) pages() (volume.Extent, error) {
-	if c.args[0]%linux.PageSize != 0 || c.args[0] > mostMapped || c.args[1] > mostMapped {
+// pages returns the range of whole pages for an address and a length. It ends where a mapping with a claimed length does.
+func (c *call) pages(address, length uint64) (volume.Extent, error) {
+	if address%linux.PageSize != 0 || address > maxMappedBytes || length > maxMappedBytes {
 		return volume.Extent{}, linux.EINVAL
 	}
-	r := volume.Extent{Off: c.int64(0), End: c.int64(0) + roundUp(c.int64(1))}
+	r := volume.Extent{Off: int64(address), End: int64(address) + roundUp(int64(length))}
 	for _, m := range c.space.mappings {
 		if end := m.addresses().End; m.owner == c.Process && m.claimed > 0 && m.address <= r.Off && r.Off < end {
 			r.End = min(r.End, end)
@@ -163,8 +177,8 @@ func (c *call) pages() (volume.Extent, error) {
 }
 
 // mappedPages is pages for calls that fail unless the process has all of the range.
-func (c *call) mappedPages() (volume.Extent, error) {
-	r, err := c.pages()
+func (c *call) mappedPages(address, length uint64) (volume.Extent, error) {
+	r, err := c.pages(address, length)
 	_, exists := c.memory.Bytes(uint64(r.Off), uint64(r.End-r.Off))
 	if err == nil && (!exists || c.space.free.Count(r) > 0) {
 		return r, linux.ENOMEM
@@ -172,28 +186,37 @@ func (c *call) mappedPages() (volume.Extent, error) {
 	return r, err
 }
 
+// mapMemory implements mmap. Without a flag that fixes it, the address is ignored.
 func mapMemory(c *call) (int64, error) {
-	s, flags := &c.space, c.int32(3)
-	m := &mapping{offset: c.int64(5), shared: flags&linux.MAP_SHARED != 0, writable: c.int32(2)&linux.PROT_WRITE != 0}
-	if m.offset%linux.PageSize != 0 {
+	address, length, protection, flags, offset := c.args[0], c.args[1], c.int32(2), c.int32(3), c.int64(5)
+	if offset%linux.PageSize != 0 {
 		return 0, linux.EINVAL
 	}
+	m := &mapping{offset: offset, shared: flags&linux.MAP_SHARED != 0, writable: protection&linux.PROT_WRITE != 0}
 	if flags&linux.MAP_ANONYMOUS == 0 {
 		if err := c.chooseMappedFile(m); err != nil {
 			return 0, err
 		}
 	}
+	err := checkMapFlags(flags, m.file)
 	switch {
-	case c.args[1] == 0 || flags&linux.MAP_TYPE == 0 || flags&linux.MAP_TYPE > linux.MAP_SHARED|linux.MAP_PRIVATE:
+	case length == 0:
 		return 0, linux.EINVAL
-	case c.args[1] > mostMapped:
+	case err != nil:
+		return 0, err
+	case length > maxMappedBytes:
 		return 0, linux.ENOMEM
-	case m.offset < 0 || m.offset > math.MaxInt64-mostMapped:
+	case offset < 0 || offset > math.MaxInt64-maxMappedBytes:
 		return 0, linux.EOVERFLOW
 	case flags&(linux.MAP_FIXED|linux.MAP_FIXED_NOREPLACE) == 0:
-		return s.mapAnywhere(m, roundUp(c.int64(1)))
+		return c.space.mapAnywhere(m, roundUp(int64(length)))
 	}
-	r, err := c.pages()
+	return c.mapFixed(m, address, length, flags)
+}
+
+func (c *call) mapFixed(m *mapping, address, length uint64, flags int32) (int64, error) {
+	s := &c.space
+	r, err := c.pages(address, length)
 	switch {
 	case err != nil:
 		return 0, err
@@ -206,23 +229,57 @@ func mapMemory(c *call) (int64, error) {
 	return s.mapAt(m, r)
 }
 
+// checkMapFlags refuses what Linux does on an ordinary disk, and without reserved huge pages. f is nil unless a regular file is mapped.
+func checkMapFlags(flags int32, f *openFile) error {
+	kind := flags & linux.MAP_TYPE
+	anonymous := flags&linux.MAP_ANONYMOUS != 0
+	switch {
+	case kind == 0 || kind > linux.MAP_SHARED_VALIDATE,
+		anonymous && kind == linux.MAP_SHARED_VALIDATE,
+		flags&linux.MAP_GROWSDOWN != 0 && (!anonymous || kind != linux.MAP_PRIVATE),
+		flags&linux.MAP_HUGETLB != 0 && !anonymous:
+		return linux.EINVAL
+	case flags&linux.MAP_HUGETLB != 0:
+		return linux.ENOMEM
+	case kind == linux.MAP_SHARED_VALIDATE && flags&^linux.LEGACY_MAP_MASK != 0:
+		return linux.ENOTSUP
+	case flags&linux.MAP_SYNC != 0 && f != nil && f.Mount.Kind == vfs.Disk:
+		return linux.ENOTSUP // success would tell the program that its stores are durable without msync
+	}
+	return nil
+}
+
 // chooseMappedFile sets m.file, unless the descriptor is /dev/zero.
 func (c *call) chooseMappedFile(m *mapping) error {
-	f, err := c.openFile(4, linux.ENODEV)
-	switch {
-	case err != nil:
+	const descriptorArg = 4
+	f, err := c.openFile(descriptorArg, linux.ENODEV)
+	if err != nil {
 		return err
-	case !f.mayRead() || m.shared && m.writable && !f.mayWrite():
+	}
+	sharesStores := m.shared && m.writable
+	if err := f.checkMappable(sharesStores); err != nil || !f.IsRegular() {
+		return err
+	}
+	if sharesStores && cannotFillHoles(f.Node) {
+		f.ReportRefusedMap()
+		return linux.ENOSPC
+	}
+	m.file = f
+	return nil
+}
+
+// checkMappable accepts only regular files and /dev/zero.
+func (f *openFile) checkMappable(sharesStores bool) error {
+	switch {
+	case !f.mayRead() || sharesStores && !f.mayWrite():
 		return linux.EACCES
 	case f.Type() == linux.S_IFCHR && f.Device == zeroDevice:
 		return nil
 	case !f.IsRegular() || f.Mount.Kind == vfs.Virtual:
 		return linux.ENODEV
-	case m.shared && m.writable && cannotFillHoles(f.Node):
-		f.ReportRefusedMap()
-		return linux.ENOSPC
+	case sharesStores && !f.mayStore():
+		return linux.EPERM
 	}
-	m.file = f
 	return nil
 }
 
@@ -235,6 +292,7 @@ func cannotFillHoles(n *vfs.Node) bool {
 // sparseSpare is how far the data may grow under a sparse mapping. Each write-back compares all of it.
 const sparseSpare = 48 << 20
 
+// mapAnywhere maps m to a free range. If a file's does not fit, it backs only the file, or failing that only the file's data.
 func (s *addressSpace) mapAnywhere(m *mapping, length int64) (int64, error) {
 	r, ok := s.find(length)
 	if !ok && m.file != nil {
@@ -253,17 +311,18 @@ func (s *addressSpace) mapAnywhere(m *mapping, length int64) (int64, error) {
 }
 
 // findPart returns a free range for a mapping whose length does not fit: the file's size, and a quarter of the remaining memory to
-// grow in, up to mostSpare. The end of the length lies beyond the limit, so that no other memory has its address.
-func (s *addressSpace) findPart(length, size, mostSpare int64) (volume.Extent, bool) {
+// grow in, up to maxSpare. The end of the length lies beyond the limit, so that no other memory has its address.
+func (s *addressSpace) findPart(length, size, maxSpare int64) (volume.Extent, bool) {
 	limit := int64(s.process.memory.Limit())
 	var largest volume.Extent
 	available := s.room()
 	for _, r := range intersect(s.free, volume.Extent{Off: max(roundUp(limit)-length+linux.PageSize, 0), End: limit}) {
-		if available += r.End - r.Off; r.End-r.Off > largest.End-largest.Off {
+		available += r.End - r.Off
+		if r.End-r.Off > largest.End-largest.Off {
 			largest = r
 		}
 	}
-	share := func(of int64) int64 { return roundUp(size + min(max(of-size, 0)/4, mostSpare)) }
+	share := func(of int64) int64 { return roundUp(size + min(max(of-size, 0)/4, maxSpare)) }
 	if reused := min(share(available), largest.End-largest.Off); reused > 0 && reused >= share(s.room()) {
 		return volume.Extent{Off: largest.Off, End: largest.Off + reused}, true
 	}
@@ -274,7 +333,8 @@ func (s *addressSpace) findPart(length, size, mostSpare int64) (volume.Extent, b
 func (s *addressSpace) mapAt(m *mapping, r volume.Extent) (int64, error) {
 	if m.file != nil {
 		m.owner = s.process
-		m.address, m.memory = r.Off, s.bytes(r)
+		m.address = r.Off
+		m.memory = s.bytes(r)
 		s.writeBack(m.file.Node, volume.Extent{Off: m.offset, End: m.offset + r.End - r.Off})
 		if err := m.load(); err != nil {
 			clearTouched(m.backed())
@@ -287,47 +347,53 @@ func (s *addressSpace) mapAt(m *mapping, r volume.Extent) (int64, error) {
 	} else if m.shared {
 		s.sharedAnonymous = s.sharedAnonymous.Add(r)
 	}
-	s.take(r)
+	s.markUsed(r)
 	return r.Off, nil
 }
 
 func unmapMemory(c *call) (int64, error) {
-	r, err := c.pages()
-	if err != nil || c.args[1] == 0 {
+	address, length := c.args[0], c.args[1]
+	r, err := c.pages(address, length)
+	if err != nil || length == 0 {
 		return 0, linux.EINVAL
 	}
 	c.space.unmap(r)
 	return 0, nil
 }
 
+// remapMemory implements mremap. It resizes a range in place if it can, and otherwise moves it if flags allow that.
 func remapMemory(c *call) (int64, error) {
+	address, oldLength, newLength, flags := c.args[0], c.args[1], c.args[2], c.int32(3)
 	s := &c.space
-	old, err := c.pages()
+	old, err := c.pages(address, oldLength)
 	switch {
-	case c.int32(3)&^linux.MREMAP_MAYMOVE != 0:
+	case flags&^linux.MREMAP_MAYMOVE != 0:
 		return c.unsupported("flags", linux.EINVAL)
-	case err != nil || c.args[1] == 0 || c.args[2] == 0 || c.args[2] > mostMapped:
+	case err != nil || oldLength == 0 || newLength == 0 || newLength > maxMappedBytes:
 		return 0, linux.EINVAL
 	case !covers(s.used, old):
 		return 0, linux.EFAULT
 	}
-	length := roundUp(c.int64(2))
+	length := roundUp(int64(newLength))
 	if old.Off+length <= old.End {
 		s.unmap(volume.Extent{Off: old.Off + length, End: old.End})
 		return old.Off, nil
 	}
 	next := &mapping{shared: covers(s.sharedAnonymous, old)}
-	mayExtend := true
-	if list := s.isolate(old); len(list) > 0 {
-		mayExtend = list[0].claimed == 0
-		next = &mapping{file: list[0].file, offset: list[0].offset, shared: list[0].shared, writable: list[0].writable}
+	extension := volume.Extent{Off: old.End, End: old.Off + length}
+	mayExtend := covers(s.free, extension)
+	mappings := s.isolate(old)
+	if len(mappings) > 0 {
+		first := mappings[0]
+		mayExtend = mayExtend && first.claimed == 0
+		next = &mapping{file: first.file, offset: first.offset, shared: first.shared, writable: first.writable}
 	}
-	if extension := (volume.Extent{Off: old.End, End: old.Off + length}); mayExtend && covers(s.free, extension) {
+	switch {
+	case mayExtend:
 		next.offset += old.End - old.Off
 		_, err := s.mapAt(next, extension)
 		return old.Off, err
-	}
-	if c.int32(3) == 0 {
+	case flags&linux.MREMAP_MAYMOVE == 0:
 		return 0, linux.ENOMEM
 	}
 	return s.move(old, next, length)
@@ -351,13 +417,15 @@ func (s *addressSpace) move(old volume.Extent, next *mapping, length int64) (int
 	return address, nil
 }
 
+// syncMemory implements msync. It writes back only the stores in the range, so the others stay at the mercy of a crash, and all of
+// them before the first sync starts, since a sync covers no later write. MS_ASYNC makes nothing durable.
 func syncMemory(c *call) (int64, error) {
 	const both = linux.MS_ASYNC | linux.MS_SYNC
-	flags := c.int32(2)
+	address, length, flags := c.args[0], c.args[1], c.int32(2)
 	if flags&^(both|linux.MS_INVALIDATE) != 0 || flags&both == both {
 		return 0, linux.EINVAL
 	}
-	r, err := c.mappedPages()
+	r, err := c.mappedPages(address, length)
 	if err != nil {
 		return 0, err
 	}
@@ -368,20 +436,21 @@ func syncMemory(c *call) (int64, error) {
 			handles = append(handles, &m.file.Handle)
 		}
 	}
-	return c.syncFiles(0, true, handles...)
+	return c.syncFiles(0, syncDataOnly, handles...)
 }
 
 // protectMemory cannot make an access fault. It only notes which mappings may hold stores.
 func protectMemory(c *call) (int64, error) {
-	if c.int32(2)&^(linux.PROT_READ|linux.PROT_WRITE|linux.PROT_EXEC) != 0 {
+	address, length, protection := c.args[0], c.args[1], c.int32(2)
+	if protection&^(linux.PROT_READ|linux.PROT_WRITE|linux.PROT_EXEC) != 0 {
 		return 0, linux.EINVAL
 	}
-	r, err := c.mappedPages()
-	if err != nil || c.int32(2)&linux.PROT_WRITE == 0 {
+	r, err := c.mappedPages(address, length)
+	if err != nil || protection&linux.PROT_WRITE == 0 {
 		return 0, err
 	}
 	for _, m := range c.space.isolate(r) {
-		if m.shared && !m.file.mayWrite() {
+		if m.shared && !m.writable && !m.file.mayStore() {
 			return 0, linux.EACCES
 		}
 		if !m.writable {
@@ -392,12 +461,17 @@ func protectMemory(c *call) (int64, error) {
 	return 0, nil
 }
 
+// adviseOnMemory implements madvise. Only MADV_DONTNEED has an effect that a program may rely on.
 func adviseOnMemory(c *call) (int64, error) {
-	s, advice := &c.space, c.int32(2)
-	if advice < 0 || advice > linux.MADV_COLLAPSE {
+	address, length, advice := c.args[0], c.args[1], c.int32(2)
+	s := &c.space
+	switch {
+	case advice < 0, advice > linux.MADV_DONTNEED && advice < linux.MADV_FREE, advice > linux.MADV_COLLAPSE:
 		return 0, linux.EINVAL
+	case advice == linux.MADV_REMOVE:
+		return c.unsupported("MADV_REMOVE", linux.ENOTSUP)
 	}
-	r, err := c.mappedPages()
+	r, err := c.mappedPages(address, length)
 	if err != nil || advice != linux.MADV_DONTNEED {
 		return 0, err
 	}
@@ -407,7 +481,8 @@ func adviseOnMemory(c *call) (int64, error) {
 		anonymous = anonymous.Remove(shared)
 	}
 	for _, m := range s.isolate(r) {
-		if anonymous = anonymous.Remove(m.addresses()); !m.followsFile() {
+		anonymous = anonymous.Remove(m.addresses())
+		if !m.followsFile() {
 			clearTouched(m.backed())
 			_ = m.load() // an unreadable sector shows zeros
 		}
@@ -419,12 +494,30 @@ func adviseOnMemory(c *call) (int64, error) {
 }
 
 func findResidentPages(c *call) (int64, error) {
-	if _, err := c.mappedPages(); err != nil {
+	address, length, vectorAddress := c.args[0], c.args[1], c.args[2]
+	if _, err := c.mappedPages(address, length); err != nil {
 		return 0, err
 	}
-	resident := c.bytes(2, uint64(roundUp(c.int64(1))/linux.PageSize))
+	resident := c.bytesAt(vectorAddress, uint64(roundUp(int64(length))/linux.PageSize))
 	for i := range resident {
 		resident[i] = 1
+	}
+	return 0, nil
+}
+
+func lockMemory(c *call) (int64, error) {
+	flags := c.int32(2)
+	if flags&^linux.MLOCK_ONFAULT != 0 {
+		return 0, linux.EINVAL
+	}
+	return 0, nil
+}
+
+func lockAllMemory(c *call) (int64, error) {
+	const scopes = linux.MCL_CURRENT | linux.MCL_FUTURE
+	flags := c.int32(0)
+	if flags&scopes == 0 || flags&^(scopes|linux.MCL_ONFAULT) != 0 {
+		return 0, linux.EINVAL
 	}
 	return 0, nil
 }

@@ -2,7 +2,6 @@ package kernel
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
@@ -27,7 +26,8 @@ var nameCalls = handlers{
 	"renameat2":  func(c *call) (int64, error) { return 0, c.rename(inDir(0), inDir(2), c.int32(4)) },
 	"readlink":   func(c *call) (int64, error) { return c.readLink(inCwd(0), 0) },
 	"readlinkat": func(c *call) (int64, error) { return c.readLink(inDir(0), linux.AT_EMPTY_PATH) },
-	"getdents64": readDirectory,
+	"getdents":   func(c *call) (int64, error) { return c.readDirectory(linux.Dirent.Encode) },
+	"getdents64": func(c *call) (int64, error) { return c.readDirectory(linux.Dirent.Encode64) },
 	"getcwd":     getWorkingDirectory,
 	"chdir":      onPath(0, changeDirectory),
 	"fchdir":     changeDirectoryToDescriptor,
@@ -43,16 +43,18 @@ func (c *call) createAt(arg pathArgument, a volume.Attributes) error {
 }
 
 func (c *call) makeDirectory(arg pathArgument) error {
-	return c.createAt(arg, volume.Attributes{Mode: linux.S_IFDIR | uint32(c.args[arg.path+1])&(linux.S_ISVTX|0o777)&^c.umask})
+	mode := uint32(c.args[arg.path+1])
+	return c.createAt(arg, volume.Attributes{Mode: linux.S_IFDIR | mode&(linux.S_ISVTX|0o777)&^c.umask})
 }
 
 func (c *call) makeNode(arg pathArgument) error {
-	a := volume.Attributes{Mode: uint32(uint16(c.args[arg.path+1])) &^ c.umask}
+	mode, device := uint16(c.args[arg.path+1]), uint32(c.args[arg.path+2])
+	a := volume.Attributes{Mode: uint32(mode) &^ c.umask}
 	switch a.Mode & linux.S_IFMT {
 	case 0:
 		a.Mode |= linux.S_IFREG
 	case linux.S_IFCHR, linux.S_IFBLK:
-		a.Device = uint64(uint32(c.args[arg.path+2]))
+		a.Device = uint64(device)
 	case linux.S_IFREG, linux.S_IFIFO, linux.S_IFSOCK:
 	case linux.S_IFDIR:
 		return linux.EPERM
@@ -67,9 +69,10 @@ func (c *call) makeSymlink(arg pathArgument) error {
 	if err != nil || target == "" {
 		return cmp.Or(err, error(linux.ENOENT))
 	}
-	return c.createAt(arg, volume.Attributes{Mode: linux.S_IFLNK | 0o777, Target: target})
+	return c.createAt(arg, volume.Attributes{Mode: symlinkMode, Target: target})
 }
 
+// link gives a file another name. A file without any name can get one only once, and only if O_TMPFILE made it.
 func (c *call) link(from, to pathArgument, flags int32) error {
 	if flags&^(linux.AT_SYMLINK_FOLLOW|linux.AT_EMPTY_PATH) != 0 {
 		return linux.EINVAL
@@ -129,8 +132,12 @@ func (c *call) remove(arg pathArgument, flags int32) error {
 	return err
 }
 
+// rename moves or exchanges files. It reports the event last, so that a fault that is aimed at it finds the rename complete.
 func (c *call) rename(source, target pathArgument, flags int32) error {
 	modes := [...]vfs.RenameMode{0: vfs.Replace, linux.RENAME_NOREPLACE: vfs.NoReplace, linux.RENAME_EXCHANGE: vfs.Exchange}
+	if flags&^linux.RENAME_NOREPLACE == linux.RENAME_WHITEOUT {
+		c.ReportUnsupported("renameat2(RENAME_WHITEOUT)")
+	}
 	if uint32(flags) >= uint32(len(modes)) {
 		return linux.EINVAL
 	}
@@ -139,7 +146,8 @@ func (c *call) rename(source, target pathArgument, flags int32) error {
 	if err := cmp.Or(fromErr, toErr); err != nil {
 		return err
 	}
-	if err := vfs.Rename(from, to, modes[flags]); err != nil || from.Node == to.Node {
+	err := vfs.Rename(from, to, modes[flags])
+	if err != nil || from.Node == to.Node {
 		return err
 	}
 	c.fs.notifyMove(from, to)
@@ -153,7 +161,7 @@ func (c *call) rename(source, target pathArgument, flags int32) error {
 }
 
 func (c *call) readLink(arg pathArgument, flags int32) (int64, error) {
-	size := c.int32(arg.path + 2)
+	pathAddress, address, size := c.args[arg.path], c.args[arg.path+1], c.int32(arg.path+2)
 	if size <= 0 {
 		return 0, linux.EINVAL
 	}
@@ -162,14 +170,17 @@ func (c *call) readLink(arg pathArgument, flags int32) (int64, error) {
 	case err != nil:
 		return 0, err
 	case n.IsSymlink():
-		return int64(copy(c.bytes(arg.path+1, uint64(size)), n.Target)), nil
-	case c.bytes(arg.path, 1)[0] == 0:
+		return int64(copy(c.bytesAt(address, uint64(min(int(size), len(n.Target)))), n.Target)), nil
+	case c.bytesAt(pathAddress, 1)[0] == 0: // an empty path can name only a link
 		return 0, linux.ENOENT
 	}
 	return 0, linux.EINVAL
 }
 
-func readDirectory(c *call) (int64, error) {
+// readDirectory returns the next entries that fit. It works on the listing of its first call since a seek, so an entry that exists
+// throughout is returned exactly once. Entries that were added meanwhile are left out, as POSIX allows, and so are removed ones.
+func (c *call) readDirectory(encode func(linux.Dirent, []byte)) (int64, error) {
+	address, size := c.args[1], uint32(c.args[2])
 	f, err := c.openFile(0, linux.ENOTDIR)
 	switch {
 	case err != nil:
@@ -179,21 +190,12 @@ func readDirectory(c *call) (int64, error) {
 	case f.IsRemoved():
 		return 0, linux.ENOENT
 	case f.listing == nil:
-		f.listing = slices.DeleteFunc(f.List(c.fs.Root.Device), func(e vfs.Listed) bool { return e.Place <= f.position })
+		orderSeed := c.fs.Root.Device
+		f.listing = slices.DeleteFunc(f.List(orderSeed), func(e vfs.Listed) bool { return e.Place <= f.position })
 	}
-	room, used := c.bytes(1, uint64(uint32(c.args[2]))), 0
-	for ; len(f.listing) > 0; f.listing = f.listing[1:] {
-		e := f.listing[0]
-		if !f.StillHas(e.Entry) {
-			continue
-		}
-		size := encodeDirent(room[used:], e)
-		if size == 0 && used == 0 {
-			return 0, linux.EINVAL
-		} else if size == 0 {
-			break
-		}
-		used, f.position = used+size, e.Place
+	used := f.takeEntries(c.bytesAt(address, uint64(size)), encode)
+	if used == 0 && len(f.listing) > 0 {
+		return 0, linux.EINVAL
 	}
 	f.NoteAccess()
 	c.fs.notify(f.Node, linux.IN_ACCESS)
@@ -201,38 +203,44 @@ func readDirectory(c *call) (int64, error) {
 	return int64(used), nil
 }
 
-// encodeDirent writes a struct linux_dirent64, and returns its size, or 0 if it does not fit.
-func encodeDirent(b []byte, e vfs.Listed) int {
-	const header = 19
-	size := (header + len(e.Name) + 1 + 7) &^ 7
-	if size > len(b) {
-		return 0
+// takeEntries moves entries from the listing to b, and returns their size.
+func (f *openFile) takeEntries(b []byte, encode func(linux.Dirent, []byte)) (used int) {
+	for ; len(f.listing) > 0; f.listing = f.listing[1:] {
+		e := f.listing[0]
+		if !f.StillHas(e.Entry) {
+			continue
+		}
+		dirent := linux.Dirent{Inode: e.Node.Number, Next: e.Place, Mode: e.Node.Mode, Name: e.Name}
+		if dirent.Size() > len(b)-used {
+			break
+		}
+		encode(dirent, b[used:])
+		used += dirent.Size()
+		f.position = e.Place
 	}
-	clear(b[:size])
-	binary.LittleEndian.PutUint64(b, e.Node.Number)
-	binary.LittleEndian.PutUint64(b[8:], uint64(e.Place))
-	binary.LittleEndian.PutUint16(b[16:], uint16(size))
-	b[18] = byte(e.Node.Type() >> 12)
-	copy(b[header:], e.Name)
-	return size
+	return used
 }
 
 func getWorkingDirectory(c *call) (int64, error) {
+	address, size := c.args[0], c.args[1]
 	path := "/" + c.cwd.Path() + "\x00"
 	switch {
 	case c.cwd.IsRemoved():
 		return 0, linux.ENOENT
 	case len(path) > maxPathBytes:
 		return 0, linux.ENAMETOOLONG
-	case uint64(len(path)) > c.args[1]:
+	case uint64(len(path)) > size:
 		return 0, linux.ERANGE
 	}
-	return int64(copy(c.bytes(0, uint64(len(path))), path)), nil
+	return int64(copy(c.bytesAt(address, uint64(len(path))), path)), nil
 }
 
 func changeDirectory(c *call, n *vfs.Node) (int64, error) {
 	if !n.IsDir() {
 		return 0, linux.ENOTDIR
+	}
+	if !c.fileUser().May(n, linux.X_OK) {
+		return 0, linux.EACCES
 	}
 	c.cwd = n
 	return 0, nil
@@ -247,7 +255,8 @@ func changeDirectoryToDescriptor(c *call) (int64, error) {
 }
 
 func setUmask(c *call) (int64, error) {
+	mask := uint32(c.args[0])
 	old := c.umask
-	c.umask = uint32(c.args[0]) & 0o777
+	c.umask = mask & 0o777
 	return int64(old), nil
 }

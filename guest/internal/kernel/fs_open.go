@@ -1,6 +1,8 @@
 package kernel
 
 import (
+	"encoding/binary"
+
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
@@ -21,20 +23,18 @@ type openFile struct {
 	description
 	vfs.Handle
 	fs       *fileSystem
-	position int64
+	position int64 // never negative; in a directory, the place of the entry that was returned last
 
 	linkable  bool         // it was made by O_TMPFILE, and may get a name
 	listing   []vfs.Listed // of a directory: the entries from position on; nil until getdents64 needs them
 	generated string       // of a virtual file: the content when it was last read from the start
 }
 
+// open opens a path, and creates or cuts the file if flags say so. It fails before either if no descriptor is free.
 func (c *call) open(arg pathArgument, flags, mode uint32) (int64, error) {
-	if flags&linux.O_PATH != 0 {
-		flags &= linux.O_PATH | linux.O_DIRECTORY | linux.O_NOFOLLOW | linux.O_CLOEXEC
-	}
-	unnamed := flags&linux.O_TMPFILE == linux.O_TMPFILE
-	if flags&linux.O_CREAT != 0 && flags&linux.O_DIRECTORY != 0 || unnamed && flags&linux.O_ACCMODE == linux.O_RDONLY {
-		return 0, linux.EINVAL
+	flags, err := normalizeOpenFlags(flags)
+	if err != nil {
+		return 0, err
 	}
 	start, name, err := c.readPath(arg)
 	if err != nil {
@@ -46,16 +46,61 @@ func (c *call) open(arg pathArgument, flags, mode uint32) (int64, error) {
 	if !c.hasFreeDescriptor() {
 		return 0, linux.EMFILE
 	}
-	n, created, err := c.findOrCreate(start, name, flags, linux.S_IFREG|mode&0o7777&^c.umask)
+	n, created, err := c.findOrCreate(start, name, flags, linux.S_IFREG|mode&linux.S_IALLUGO&^c.umask)
 	switch {
 	case err != nil:
 		return 0, err
-	case created:
-		flags &^= linux.O_TRUNC
+	case created: // its mode binds only later opens
+		return c.openNode(n, flags&^linux.O_TRUNC)
 	case flags&linux.O_DIRECTORY != 0 && !n.IsDir():
 		return 0, linux.ENOTDIR
 	}
+	if err := checkOpenPermission(c.fileUser(), n, flags); err != nil {
+		return 0, err
+	}
 	return c.openNode(n, flags)
+}
+
+// normalizeOpenFlags drops the flags that Linux ignores, and refuses contradictory ones.
+func normalizeOpenFlags(flags uint32) (uint32, error) {
+	const known = linux.O_ACCMODE | linux.O_CREAT | linux.O_EXCL | linux.O_NOCTTY | linux.O_TRUNC | linux.O_APPEND |
+		linux.O_NONBLOCK | linux.O_SYNC | linux.O_ASYNC | linux.O_DIRECT | linux.O_LARGEFILE | linux.O_NOFOLLOW |
+		linux.O_NOATIME | linux.O_CLOEXEC | linux.O_TMPFILE
+	// O_TMPFILE includes the bit of O_DIRECTORY, and O_SYNC that of O_DSYNC.
+	unnamed := flags&linux.O_TMPFILE&^linux.O_DIRECTORY != 0
+	switch {
+	case flags&linux.O_PATH != 0:
+		return flags & (linux.O_PATH | linux.O_DIRECTORY | linux.O_NOFOLLOW | linux.O_CLOEXEC), nil
+	case flags&linux.O_CREAT != 0 && flags&linux.O_DIRECTORY != 0,
+		unnamed && (flags&linux.O_DIRECTORY == 0 || flags&linux.O_ACCMODE == linux.O_RDONLY):
+		return 0, linux.EINVAL
+	case flags&linux.O_SYNC != 0:
+		flags |= linux.O_DSYNC
+	}
+	return flags & known, nil
+}
+
+// checkOpenPermission returns why a user may not open an existing file.
+func checkOpenPermission(user *vfs.User, n *vfs.Node, flags uint32) error {
+	if user == nil || flags&linux.O_PATH != 0 {
+		return nil
+	}
+	var access uint32
+	if flags&linux.O_ACCMODE != linux.O_WRONLY {
+		access |= linux.R_OK
+	}
+	if flags&(linux.O_ACCMODE|linux.O_TRUNC) != 0 {
+		access |= linux.W_OK
+	}
+	switch {
+	case n.IsDir() && access&linux.W_OK != 0:
+		return linux.EISDIR
+	case !user.May(n, access):
+		return linux.EACCES
+	case flags&linux.O_NOATIME != 0 && !user.Owns(n):
+		return linux.EPERM
+	}
+	return nil
 }
 
 // hasFreeDescriptor lets open fail before it creates a file.
@@ -67,16 +112,20 @@ func (p *Process) hasFreeDescriptor() bool {
 	return uint64(number) < p.limits[limitOfFiles].soft
 }
 
+// findOrCreate returns the file that open is to open. O_EXCL does not follow a final link; plain O_CREAT creates its target.
 func (c *call) findOrCreate(start *vfs.Node, name string, flags, mode uint32) (n *vfs.Node, created bool, err error) {
 	if flags&linux.O_CREAT == 0 {
-		n, err = c.fs.Lookup(start, name, flags&linux.O_NOFOLLOW == 0)
+		n, err = c.fs.LookupAs(c.fileUser(), start, name, flags&linux.O_NOFOLLOW == 0)
 		if err != nil || flags&linux.O_TMPFILE != linux.O_TMPFILE || !n.IsDir() {
 			return n, false, err
 		}
-		n, err = n.CreateUnnamed(volume.Attributes{Mode: mode})
+		if !c.fileUser().May(n, linux.W_OK|linux.X_OK) {
+			return nil, false, linux.EACCES
+		}
+		n, err = n.CreateUnnamed(c.withOwner(n, volume.Attributes{Mode: mode}))
 		return n, true, err
 	}
-	place, err := c.fs.Resolve(start, name, flags&(linux.O_NOFOLLOW|linux.O_EXCL) == 0)
+	place, err := c.fs.ResolveAs(c.fileUser(), start, name, flags&(linux.O_NOFOLLOW|linux.O_EXCL) == 0)
 	switch {
 	case err != nil:
 		return nil, false, err
@@ -93,9 +142,11 @@ func (c *call) findOrCreate(start *vfs.Node, name string, flags, mode uint32) (n
 	return place.Node, false, nil
 }
 
+// openNode returns a descriptor for a file whose permissions have been checked. It may block for a FIFO.
 func (c *call) openNode(n *vfs.Node, flags uint32) (int64, error) {
 	const onlyForOpening = linux.O_CREAT | linux.O_EXCL | linux.O_NOCTTY | linux.O_TRUNC | linux.O_CLOEXEC
-	status, closeOnExec := flags&^onlyForOpening, flags&linux.O_CLOEXEC != 0
+	status := flags &^ onlyForOpening
+	closeOnExec := flags&linux.O_CLOEXEC != 0
 	if flags&linux.O_PATH != 0 {
 		return c.install(c.fs.newOpenFile(n, status), closeOnExec)
 	}
@@ -114,12 +165,14 @@ func (c *call) openNode(n *vfs.Node, flags uint32) (int64, error) {
 		return 0, linux.EISDIR
 	case n.Mount.Kind == vfs.Virtual && changes:
 		return 0, linux.EROFS // as in a container
+	case flags&linux.O_DIRECT != 0 && (kind != linux.S_IFREG || n.Mount.Kind == vfs.Virtual):
+		return 0, linux.EINVAL
 	}
 	f := c.fs.newOpenFile(n, status)
 	f.linkable = flags&linux.O_TMPFILE == linux.O_TMPFILE && flags&linux.O_EXCL == 0
 	c.fs.notify(n, linux.IN_OPEN)
 	if flags&linux.O_TRUNC != 0 && n.IsRegular() {
-		if err := c.fs.truncate(n, 0); err != nil {
+		if err := c.truncateFile(n, 0); err != nil {
 			return 0, err
 		}
 	}
@@ -130,20 +183,36 @@ func (fs *fileSystem) newOpenFile(n *vfs.Node, flags uint32) *openFile {
 	return &openFile{description: description{flags: flags}, Handle: n.Open(), fs: fs}
 }
 
+// createMemoryFile makes a file without a name in /dev/shm, whose limit it shares.
 func createMemoryFile(c *call) (int64, error) {
-	const closeOnExec, knownFlags = 1, 0x1b
-	if _, err := c.string(0); err != nil || c.args[1]&^knownFlags != 0 {
+	const (
+		execFlags    = linux.MFD_NOEXEC_SEAL | linux.MFD_EXEC
+		knownFlags   = linux.MFD_CLOEXEC | linux.MFD_ALLOW_SEALING | execFlags
+		maxNameBytes = linux.NAME_MAX - len("memfd:")
+	)
+	name, err := c.string(0)
+	flags := uint32(c.args[1])
+	switch {
+	case flags&linux.MFD_HUGETLB != 0:
+		return c.unsupported("MFD_HUGETLB", linux.EINVAL)
+	case err != nil || len(name) > maxNameBytes || flags&^knownFlags != 0 || flags&execFlags == execFlags:
 		return 0, linux.EINVAL
 	}
-	n, err := c.fs.sharedMemory().CreateUnnamed(volume.Attributes{Mode: linux.S_IFREG | 0o777})
+	a := volume.Attributes{Mode: linux.S_IFREG | 0o777}
+	if flags&linux.MFD_NOEXEC_SEAL != 0 {
+		a.Mode &^= 0o111
+	}
+	dir := c.fs.sharedMemory()
+	n, err := dir.CreateUnnamed(c.withOwner(dir, a))
 	if err != nil {
 		return 0, err
 	}
-	return c.install(c.fs.newOpenFile(n, linux.O_RDWR|linux.O_LARGEFILE), c.args[1]&closeOnExec != 0)
+	n.Sealable = flags&(linux.MFD_ALLOW_SEALING|linux.MFD_NOEXEC_SEAL) != 0
+	return c.install(c.fs.newOpenFile(n, linux.O_RDWR|linux.O_LARGEFILE), flags&linux.MFD_CLOEXEC != 0)
 }
 
 func (f *openFile) canPoll() bool    { return false }
-func (f *openFile) stat() linux.Stat { return f.fs.machine.current.statNode(f.Node) }
+func (f *openFile) stat() linux.Stat { return f.fs.statNode(f.Node) }
 
 // flush drops the process's record locks: POSIX has any close of the file do so.
 func (f *openFile) flush(closer *Process) {
@@ -165,16 +234,16 @@ func (f *openFile) close() {
 }
 
 func (f *openFile) ioctl(c *call) (int64, error) {
-	const cloneFile, cloneRange = 0x40049409, 0x4020940d
-	switch request := uint32(c.args[1]); {
+	request, address := uint32(c.args[1]), c.args[2]
+	switch {
 	case f.flags&linux.O_PATH != 0:
 		return 0, linux.EBADF
-	case request == cloneFile || request == cloneRange:
+	case request == linux.FICLONE || request == linux.FICLONERANGE:
 		return 0, linux.ENOTSUP // as on ext4
 	case request != linux.FIONREAD || !f.IsRegular():
 		return 0, linux.ENOTTY
 	}
-	c.putUint32(2, uint32(f.Size()-f.position))
+	binary.LittleEndian.PutUint32(c.bytesAt(address, 4), uint32(f.Size()-f.position))
 	return 0, nil
 }
 
@@ -200,19 +269,34 @@ func (p *Process) nodeOf(number int32) *vfs.Node {
 	default:
 		mount := p.fs.sharedMemory().Mount
 		n := mount.NewStandIn(f.stat().Mode)
-		n.Device = standInDevice | uint64(number)
+		n.Device = standInDevice | uint64(p.pid)<<standInPIDShift | uint64(number)
+		n.UID, n.GID = p.fileOwner()
 		return n
 	}
 }
 
-// standInDevice marks the device number of a stand-in, whose low bits are the descriptor.
-const standInDevice = 1 << 40
+// The device number of a stand-in has a mark, the process and, in its low bits, the descriptor. Real ones have 32 bits.
+const (
+	standInDevice   = 1 << 63
+	standInPIDShift = 32
+)
 
-func isStandIn(n *vfs.Node) bool { return n.Device>>32 == standInDevice>>32 && !n.IsDir() }
+func isStandIn(n *vfs.Node) bool { return n.Device&standInDevice != 0 && !n.IsDir() }
+
+// findStandInFile returns the file that the descriptor of a stand-in has now, or nil.
+func (fs *fileSystem) findStandInFile(n *vfs.Node) file {
+	pid, number := int(n.Device&^standInDevice>>standInPIDShift), int32(n.Device)
+	for _, p := range fs.machine.processes {
+		if p.pid == pid {
+			return p.lookUp(number)
+		}
+	}
+	return nil
+}
 
 // reopenDescriptor opens a stand-in, as through /dev/stderr.
 func (c *call) reopenDescriptor(n *vfs.Node, flags uint32, closeOnExec bool) (int64, error) {
-	switch f := c.lookUp(int32(n.Device)).(type) {
+	switch f := c.fs.findStandInFile(n).(type) {
 	case *pipeEnd:
 		return c.install(f.pipe.open(flags), closeOnExec)
 	case *inputStream:
@@ -239,6 +323,7 @@ type fifoEnd struct {
 	writersBefore int
 }
 
+// openFIFO blocks until the other side is open too, as fifo(7) says. The end counts while it waits, or two opens would never meet.
 func (c *call) openFIFO(n *vfs.Node, flags uint32, closeOnExec bool) (int64, error) {
 	shared := c.fs.fifos[n]
 	if shared == nil {
@@ -258,7 +343,8 @@ func (c *call) openFIFO(n *vfs.Node, flags uint32, closeOnExec bool) (int64, err
 	if shared.writers == 0 {
 		end.writersBefore = shared.writerOpens
 	}
-	connected, opens := end.nonblocking() || shared.readers > 0 && shared.writers > 0, &shared.writerOpens
+	connected := end.nonblocking() || shared.readers > 0 && shared.writers > 0
+	opens := &shared.writerOpens
 	if end.mayWrite() {
 		opens = &shared.readerOpens
 	}
@@ -267,7 +353,7 @@ func (c *call) openFIFO(n *vfs.Node, flags uint32, closeOnExec bool) (int64, err
 	return c.await(restartable, func() bool { return connected || *opens > before }, install)
 }
 
-func (e *fifoEnd) stat() linux.Stat { return e.fs.machine.current.statNode(e.node) }
+func (e *fifoEnd) stat() linux.Stat { return e.fs.statNode(e.node) }
 
 func (e *fifoEnd) poll() linux.Events {
 	if e.writersBefore == e.fifo.writerOpens {
@@ -277,7 +363,8 @@ func (e *fifoEnd) poll() linux.Events {
 }
 
 func (e *fifoEnd) close() {
-	if e.pipeEnd.close(); e.fifo.readers+e.fifo.writers == 0 {
+	e.pipeEnd.close()
+	if e.fifo.readers+e.fifo.writers == 0 {
 		delete(e.fs.fifos, e.node)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -43,7 +44,7 @@ func (fs *fileSystem) mountSys() {
 	sys := fs.NewMount(vfs.Virtual, 0o555)
 	fs.Root.Attach("sys", sys)
 	sys.Populate = func(dir *vfs.Node) {
-		addVirtualFiles(dir, []virtualFile{
+		addVirtualFiles(dir, fs.withNativeFiles([]virtualFile{
 			constantFile("devices/system/cpu/online", "0\n"),
 			constantFile("devices/system/cpu/possible", "0\n"),
 			constantFile("devices/system/cpu/present", "0\n"),
@@ -52,7 +53,7 @@ func (fs *fileSystem) mountSys() {
 			{"fs/cgroup/memory.current", func() string { return fmt.Sprintln(fs.machine.current.memory.Size()) }},
 			constantFile("fs/cgroup/memory.max", "max\n"),
 			constantFile("kernel/mm/transparent_hugepage/enabled", "always madvise [never]\n"),
-		})
+		}, nativeSysFiles))
 	}
 }
 
@@ -83,79 +84,72 @@ const mountInfo = `1 0 8:1 / / rw,relatime - ext4 /dev/sda1 rw
 6 5 0:23 / /dev/shm rw,relatime - tmpfs shm rw
 `
 
+// populateProc fills /proc as the process sees it.
 func (p *Process) populateProc(dir *vfs.Node) {
-	pid := strconv.Itoa(p.pid)
-	dir.Add("self", symlinkMode, pid)
-	dir.Add("thread-self", symlinkMode, pid)
-	dir.Add(pid, linux.S_IFDIR|0o555, "").Populate = p.populateProcSelf
-	addVirtualFiles(dir, []virtualFile{
+	self := strconv.Itoa(p.pid)
+	dir.Add("self", symlinkMode, self)
+	if p.exec.Tasks != nil {
+		self += "/task/" + strconv.Itoa(p.readStatus().Running)
+	}
+	dir.Add("thread-self", symlinkMode, self)
+	for _, other := range p.processes {
+		other.addProcDirectory(dir, strconv.Itoa(other.pid), 0o555, other.populateProcPID)
+	}
+	addVirtualFiles(dir, p.fs.withNativeFiles(p.listMachineFiles(), nativeProcFiles))
+}
+
+// Files that C libraries and native runtimes look for. A machine without Config.Root runs neither, and lacks them.
+var (
+	nativeProcFiles = []virtualFile{
+		constantFile("cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\ncpu\t0\t1\t1\nmemory\t0\t1\t1\n"),
+		constantFile("sys/kernel/cap_last_cap", fmt.Sprintln(linux.CAP_LAST_CAP)),
+		constantFile("sys/kernel/ngroups_max", fmt.Sprintln(linux.NGROUPS_MAX)),
+	}
+	nativeSysFiles = []virtualFile{
+		// With "tsc", programs would prefer rdtsc to the vDSO, and each one traps.
+		constantFile("devices/system/clocksource/clocksource0/current_clocksource", "kvm-clock\n"),
+		constantFile("fs/cgroup/memory.high", "max\n"),
+		constantFile("kernel/mm/transparent_hugepage/hpage_pmd_size", "2097152\n"),
+	}
+)
+
+func (fs *fileSystem) withNativeFiles(files, native []virtualFile) []virtualFile {
+	if fs.HasLayer() {
+		files = append(files, native...)
+		slices.SortFunc(files, func(a, b virtualFile) int { return strings.Compare(a.path, b.path) })
+	}
+	return files
+}
+
+// listMachineFiles returns the files of /proc that belong to no process. An open one may outlive its opener, so figures of memory and
+// CPU time are the reader's.
+func (m *Machine) listMachineFiles() []virtualFile {
+	return []virtualFile{
 		constantFile("cpuinfo", "processor\t: 0\nvendor_id\t: seedbed\ncpu family\t: 6\nmodel\t\t: 1\nmodel name\t: Simulated CPU\n"+
 			"cpu MHz\t\t: 2000.000\nphysical id\t: 0\nsiblings\t: 1\ncore id\t\t: 0\ncpu cores\t: 1\nflags\t\t: fpu\n\n"),
 		constantFile("filesystems", "\text4\nnodev\tproc\nnodev\tsysfs\nnodev\ttmpfs\nnodev\tcgroup2\n"),
-		constantFile("loadavg", "0.00 0.00 0.00 1/1 "+pid+"\n"),
-		{"meminfo", p.formatMemoryInfo},
+		constantFile("loadavg", fmt.Sprintf("0.00 0.00 0.00 1/%d %d\n", len(m.processes), m.lastPID)),
+		{"meminfo", m.formatMemoryInfo},
 		constantFile("mounts", mountTable),
-		{"stat", p.formatMachineStat},
+		{"stat", m.formatMachineStat},
 		constantFile("sys/fs/file-max", "9223372036854775807\n"),
-		constantFile("sys/fs/inotify/max_queued_events", fmt.Sprintln(mostInotifyEvents)),
+		constantFile("sys/fs/inotify/max_queued_events", fmt.Sprintln(maxInotifyEvents)),
 		constantFile("sys/fs/inotify/max_user_instances", "128\n"),
 		constantFile("sys/fs/inotify/max_user_watches", "65536\n"),
 		constantFile("sys/fs/nr_open", fmt.Sprintln(maxOpenFiles)),
 		constantFile("sys/fs/pipe-max-size", "1048576\n"),
-		constantFile("sys/kernel/hostname", p.config.Name+"\n"),
+		constantFile("sys/kernel/hostname", m.config.Name+"\n"),
 		constantFile("sys/kernel/osrelease", kernelRelease+"\n"),
 		constantFile("sys/kernel/ostype", "Linux\n"),
 		constantFile("sys/kernel/pid_max", "4194304\n"),
-		{"sys/kernel/random/boot_id", p.fs.readBootID},
-		{"sys/kernel/random/uuid", p.drawUUID},
+		{"sys/kernel/random/boot_id", m.fs.readBootID},
+		{"sys/kernel/random/uuid", m.drawUUID},
 		constantFile("sys/net/core/somaxconn", "4096\n"),
 		constantFile("sys/net/ipv4/ip_local_port_range", "32768\t60999\n"),
 		constantFile("sys/vm/max_map_count", "65530\n"),
 		constantFile("sys/vm/overcommit_memory", "0\n"),
-		{"uptime", func() string { return formatSeconds(p.Monotonic()) + " " + formatSeconds(p.idleTime()) + "\n" }},
+		{"uptime", func() string { return formatSeconds(m.Monotonic()) + " " + formatSeconds(m.current.idleTime()) + "\n" }},
 		constantFile("version", "Linux version "+kernelRelease+" (seedbed) #1\n"),
-	})
-}
-
-func (p *Process) populateProcSelf(dir *vfs.Node) {
-	dir.Add("exe", symlinkMode, p.executable)
-	dir.Add("root", symlinkMode, "/")
-	dir.Add("cwd", symlinkMode, describePath(p.cwd)).Jump = p.cwd
-	descriptors := dir.Add("fd", linux.S_IFDIR|0o500, "")
-	descriptors.Populate, descriptors.Volatile = p.populateProcDescriptors, true
-	addVirtualFiles(dir, []virtualFile{
-		constantFile("cgroup", "0::/\n"),
-		{"cmdline", func() string { return joinTerminated(p.exec.Args) }},
-		constantFile("comm", p.commandName()+"\n"),
-		{"environ", func() string { return joinTerminated(p.exec.Env) }},
-		{"limits", p.formatLimits},
-		constantFile("mountinfo", mountInfo),
-		constantFile("mounts", mountTable),
-		constantFile("oom_score_adj", "0\n"),
-		{"stat", p.formatStat},
-		{"statm", func() string { return fmt.Sprintf("%d %[1]d 0 0 0 %[1]d 0\n", p.memory.Size()/linux.PageSize) }},
-		{"status", p.formatStatus},
-	})
-}
-
-func (p *Process) populateProcDescriptors(dir *vfs.Node) {
-	for number, d := range p.descriptors {
-		if d.file == nil {
-			continue
-		}
-		n := p.nodeOf(int32(number))
-		target := "anon_inode:[unknown]"
-		switch {
-		case !isStandIn(n):
-			target = describePath(n)
-		case n.Type() == linux.S_IFIFO:
-			target = fmt.Sprintf("pipe:[%d]", d.file.stat().Ino)
-		case n.Type() == linux.S_IFSOCK:
-			target = fmt.Sprintf("socket:[%d]", d.file.stat().Ino)
-		case n.Type() == linux.S_IFCHR:
-			target = "/dev/null"
-		}
-		dir.Add(strconv.Itoa(number), linux.S_IFLNK|0o700, target).Jump = n
 	}
 }
 
@@ -166,19 +160,11 @@ func describePath(n *vfs.Node) string {
 	return "/" + n.Path()
 }
 
-func joinTerminated(list []string) string {
-	var b strings.Builder
-	for _, s := range list {
-		b.WriteString(s + "\x00")
-	}
-	return b.String()
-}
-
-const longestCommandName = 15
+const maxCommandNameBytes = 15
 
 func (p *Process) commandName() string {
 	name := cmp.Or(p.settings.name, path.Base(p.executable))
-	return name[:min(len(name), longestCommandName)]
+	return name[:min(len(name), maxCommandNameBytes)]
 }
 
 func (p *Process) idleTime() time.Duration { return max(p.Monotonic()-p.cpu, 0) }
@@ -193,7 +179,8 @@ func formatSeconds(d time.Duration) string {
 func (m *Machine) drawUUID() string {
 	var b [16]byte
 	m.FillRandom(b[:])
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	b[6] = b[6]&0x0f | 0x40 // version 4
+	b[8] = b[8]&0x3f | 0x80 // the variant of RFC 4122
 	return fmt.Sprintf("%x-%x-%x-%x-%x\n", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
@@ -204,52 +191,18 @@ func (fs *fileSystem) readBootID() string {
 	return fs.bootID
 }
 
-func (p *Process) formatMemoryInfo() string {
-	total, free := p.memory.Limit()>>10, (p.memory.Limit()-p.memory.Size())>>10
+func (m *Machine) formatMemoryInfo() string {
+	memory := m.current.memory
+	total := memory.Limit() >> 10
+	free := total - min(memory.Size()>>10, total)
 	return fmt.Sprintf("MemTotal:       %8d kB\nMemFree:        %8d kB\nMemAvailable:   %8[2]d kB\n", total, free) +
 		"Buffers:               0 kB\nCached:                0 kB\nSwapTotal:             0 kB\nSwapFree:              0 kB\n"
 }
 
-func (p *Process) formatMachineStat() string {
+func (m *Machine) formatMachineStat() string {
+	p := m.current
 	times := fmt.Sprintf("%d 0 0 %d 0 0 0 0 0 0", clockTicks(p.cpu), clockTicks(p.idleTime()))
 	booted := (p.Realtime() - int64(p.Monotonic())) / int64(time.Second)
-	return fmt.Sprintf("cpu  %s\ncpu0 %[1]s\nintr 0\nctxt 0\nbtime %d\nprocesses %d\nprocs_running 1\nprocs_blocked 0\n", times, booted, p.pid)
-}
-
-func (p *Process) formatStat() string {
-	const zerosAtEnd = 27 // of 52 fields
-	return fmt.Sprintf("%d (%s) R 1 %[1]d %[1]d 0 -1 4194304 0 0 0 0 %[3]d 0 0 0 20 0 1 0 %d %d %d %d%s\n", p.pid, p.commandName(),
-		clockTicks(p.cpu), clockTicks(p.started), p.memory.Size(), p.memory.Size()/linux.PageSize, uint64(unlimited), strings.Repeat(" 0", zerosAtEnd))
-}
-
-func (p *Process) formatStatus() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Name:\t%s\nUmask:\t%04o\nState:\tR (running)\nTgid:\t%d\nPid:\t%[3]d\nPPid:\t1\nTracerPid:\t0\n", p.commandName(), p.umask, p.pid)
-	fmt.Fprintf(&b, "Uid:\t0\t0\t0\t0\nGid:\t0\t0\t0\t0\nFDSize:\t%d\nGroups:\t\n", max(len(p.descriptors), 64))
-	for _, name := range [...]string{"VmPeak", "VmSize", "VmHWM", "VmRSS", "VmData"} {
-		fmt.Fprintf(&b, "%s:\t%8d kB\n", name, p.memory.Size()>>10)
-	}
-	b.WriteString("VmSwap:\t       0 kB\nThreads:\t1\nCapEff:\t000001ffffffffff\nCpus_allowed:\t1\nCpus_allowed_list:\t0\n")
-	return b.String()
-}
-
-func (p *Process) formatLimits() string {
-	const row = "%-25s %-20s %-20s %-10s\n"
-	format := func(value uint64) string {
-		if value == unlimited {
-			return "unlimited"
-		}
-		return strconv.FormatUint(value, 10)
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, row, "Limit", "Soft Limit", "Hard Limit", "Units")
-	for i, resource := range [resources][2]string{
-		{"cpu time", "seconds"}, {"file size", "bytes"}, {"data size", "bytes"}, {"stack size", "bytes"}, {"core file size", "bytes"},
-		{"resident set", "bytes"}, {"processes", "processes"}, {"open files", "files"}, {"locked memory", "bytes"}, {"address space", "bytes"},
-		{"file locks", "locks"}, {"pending signals", "signals"}, {"msgqueue size", "bytes"}, {"nice priority", ""}, {"realtime priority", ""},
-		{"realtime timeout", "us"},
-	} {
-		fmt.Fprintf(&b, row, "Max "+resource[0], format(p.limits[i].soft), format(p.limits[i].hard), resource[1])
-	}
-	return b.String()
+	return fmt.Sprintf("cpu  %s\ncpu0 %[1]s\nintr 0\nctxt 0\nbtime %d\nprocesses %d\nprocs_running 1\nprocs_blocked 0\n",
+		times, booted, m.lastPID)
 }

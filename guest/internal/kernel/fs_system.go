@@ -124,7 +124,8 @@ func (fs *fileSystem) provideTimeZones() {
 		if _, provided := fs.machine.config.Files[path]; provided || f.Method != zip.Store || f.Mode().IsDir() {
 			continue
 		}
-		if off, err := f.DataOffset(); err == nil && uint64(off)+f.UncompressedSize64 <= uint64(len(archive)) {
+		off, err := f.DataOffset()
+		if err == nil && uint64(off)+f.UncompressedSize64 <= uint64(len(archive)) {
 			fs.Provide(path, regularMode, archive[off:][:f.UncompressedSize64])
 		}
 	}
@@ -144,6 +145,7 @@ func isKnownDevice(device uint64) bool {
 	return slices.Contains([]uint64{nullDevice, zeroDevice, fullDevice, randomDevice, urandomDevice}, device)
 }
 
+// mountDevices adds /dev. It is filled at its first use, which many boots never reach.
 func (fs *fileSystem) mountDevices() {
 	dev := fs.NewMount(vfs.Memory, 0o755)
 	fs.Root.Attach("dev", dev)
@@ -151,7 +153,10 @@ func (fs *fileSystem) mountDevices() {
 		for _, device := range [...]struct {
 			name   string
 			number uint64
-		}{{"null", nullDevice}, {"zero", zeroDevice}, {"full", fullDevice}, {"random", randomDevice}, {"urandom", urandomDevice}, {"tty", ttyDevice}} {
+		}{
+			{"null", nullDevice}, {"zero", zeroDevice}, {"full", fullDevice},
+			{"random", randomDevice}, {"urandom", urandomDevice}, {"tty", ttyDevice},
+		} {
 			dir.Add(device.name, linux.S_IFCHR|0o666, "").Device = device.number
 		}
 		dir.Add("fd", symlinkMode, "/proc/self/fd")
@@ -170,12 +175,12 @@ func (fs *fileSystem) sharedMemory() *vfs.Node {
 	return fs.shm
 }
 
-func (p *Process) readDevice(device uint64, b []byte) int {
+func (m *Machine) readDevice(device uint64, b []byte) int {
 	switch device {
 	case nullDevice:
 		return 0
 	case randomDevice, urandomDevice:
-		return p.FillRandom(b)
+		return m.FillRandom(b)
 	}
 	clear(b)
 	return len(b)

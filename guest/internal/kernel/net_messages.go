@@ -263,7 +263,7 @@ func releaseAll(files []file) {
 // decodeAncillary decodes the control messages for a Unix socket. Without SCM_CREDENTIALS, the receiver sees the real IDs.
 func (p *Process) decodeAncillary(control []byte) (a ancillary, err error) {
 	const descriptorSize = 4
-	a.credentials = linux.Ucred{PID: int32(p.pid), UID: p.credentials.UID, GID: p.credentials.GID}
+	a.credentials = linux.Ucred{PID: int32(p.pid), UID: p.Credentials().UID, GID: p.Credentials().GID}
 	err = linux.ForEachControl(control, func(level, kind uint32, data []byte) error {
 		switch {
 		case level != linux.SOL_SOCKET:
@@ -288,7 +288,7 @@ func (p *Process) decodeAncillary(control []byte) (a ancillary, err error) {
 
 // checkClaimedIdentity lets root send as any existing process, and other users only as themselves.
 func (p *Process) checkClaimedIdentity(claim linux.Ucred) error {
-	own := &p.credentials
+	own := p.Credentials()
 	isOwn := int(claim.PID) == p.pid &&
 		slices.Contains([]uint32{own.UID, own.EffectiveUID, own.SavedUID}, claim.UID) &&
 		slices.Contains([]uint32{own.GID, own.EffectiveGID, own.SavedGID}, claim.GID)
@@ -304,7 +304,7 @@ func (p *Process) checkClaimedIdentity(claim linux.Ucred) error {
 
 // effectiveIdentity returns the credentials that a peer reads with SO_PEERCRED.
 func (p *Process) effectiveIdentity() linux.Ucred {
-	return linux.Ucred{PID: int32(p.pid), UID: p.credentials.EffectiveUID, GID: p.credentials.EffectiveGID}
+	return linux.Ucred{PID: int32(p.pid), UID: p.Credentials().EffectiveUID, GID: p.Credentials().EffectiveGID}
 }
 
 func sendMessages(c *call, s socket) (int64, error)    { return c.transferBatch(s, true, 0) }

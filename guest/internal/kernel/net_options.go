@@ -105,7 +105,7 @@ func (s *socketState) setBuffer(o sockopt.Option, value []byte, minSize int32, f
 	switch {
 	case len(value) < 4:
 		return linux.EINVAL
-	case forced && s.net.machine.current.credentials.EffectiveUID != 0:
+	case forced && !s.net.machine.current.credentials.isPrivileged():
 		return linux.EPERM
 	case forced:
 		maxRequest = math.MaxInt32 / 2

@@ -118,7 +118,7 @@ func (e *pipeEnd) fcntl(c *call) (int64, error) {
 		switch {
 		case size < 0:
 			return 0, linux.EINVAL
-		case capacity > max(maxUnprivileged, e.pipe.capacity) && c.credentials.EffectiveUID != 0:
+		case capacity > max(maxUnprivileged, e.pipe.capacity) && !c.credentials.isPrivileged():
 			return 0, linux.EPERM
 		case capacity < e.pipe.data.Len():
 			return 0, linux.EBUSY

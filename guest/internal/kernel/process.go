@@ -26,6 +26,8 @@ type Memory interface {
 type Exec struct {
 	Args, Env []string // the working directory is PWD, or else the root
 	Memory    Memory
+	// User is a name or a UID, optionally with ":" and a group, that Machine.LookUpUser accepts. If it is empty, the user is root.
+	User string
 
 	Stdin          *Input // nil: it is empty
 	Stdout, Stderr io.Writer
@@ -54,7 +56,7 @@ type Process struct {
 	firstFree   int          // no lower descriptor is free
 	cwd         *vfs.Node    // a directory, which may have been removed
 	umask       uint32
-	credentials Credentials
+	credentials credentials
 	limits      [resources]limit
 	signals     signalState
 	settings    settings
@@ -140,8 +142,8 @@ func (p *Process) findTarget(id int32) (*Process, error) {
 
 // mayAdjust reports whether p may change the limits and the scheduling of a process.
 func (p *Process) mayAdjust(target *Process) bool {
-	user := p.credentials.EffectiveUID
-	return user == 0 || user == target.credentials.UID || user == target.credentials.EffectiveUID
+	user := p.Credentials().EffectiveUID
+	return user == 0 || user == target.Credentials().UID || user == target.Credentials().EffectiveUID
 }
 
 // Fork creates a process that shares the open files of p, and has neither its record locks nor its threads. The back end copies

@@ -20,13 +20,6 @@ var processCalls = handlers{
 	"getpgid":                getPID,
 	"getsid":                 getPID,
 	"getppid":                func(*call) (int64, error) { return 1, nil },
-	"getuid":                 returnZero,
-	"geteuid":                returnZero,
-	"getgid":                 returnZero,
-	"getegid":                returnZero,
-	"getgroups":              returnZero,
-	"getresuid":              getIDs,
-	"getresgid":              getIDs,
 	"setpgid":                returnZero,
 	"setpriority":            setPriority,
 	"getpriority":            getPriority,
@@ -73,13 +66,6 @@ func withTarget(h func(c *call, target *Process) (int64, error)) handler {
 		}
 		return h(c, target)
 	}
-}
-
-func getIDs(c *call) (int64, error) {
-	for i := range 3 {
-		c.putUint32(i, 0)
-	}
-	return 0, nil
 }
 
 func getAffinity(c *call, _ *Process) (int64, error) {
@@ -385,15 +371,16 @@ func (m *Machine) FillRandom(b []byte) int {
 	return len(b)
 }
 
-// limit is a resource limit. Only that of open files is enforced.
+// limit is a resource limit. Only those of open files and of a file's size are enforced.
 type limit struct{ soft, hard uint64 }
 
 const (
-	resources    = 16
-	limitOfStack = 3
-	limitOfFiles = 7
-	unlimited    = 1<<64 - 1
-	maxOpenFiles = 1 << 20
+	resources       = 16
+	limitOfFileSize = 1
+	limitOfStack    = 3
+	limitOfFiles    = 7
+	unlimited       = 1<<64 - 1
+	maxOpenFiles    = 1 << 20
 )
 
 func defaultLimits() (limits [resources]limit) {
@@ -438,7 +425,7 @@ func (c *call) exchangeLimit(target *Process, resource uint32, newAddress, oldAd
 		switch {
 		case next.Soft > next.Hard:
 			return 0, linux.EINVAL
-		case resource == limitOfFiles && next.Hard > maxOpenFiles, next.Hard > old.hard && c.credentials.EffectiveUID != 0:
+		case resource == limitOfFiles && next.Hard > maxOpenFiles, next.Hard > old.hard && !c.credentials.isPrivileged():
 			return 0, linux.EPERM
 		}
 		target.limits[resource] = limit{next.Soft, next.Hard}

@@ -33,11 +33,12 @@ func TestUnixSocketsReportTheOtherProcess(t *testing.T) {
 	runNetNodes(t, func(n netNode) {
 		server := restart(n.Process)
 		client := server.fork()
-		client.credentials = Credentials{UID: 1, EffectiveUID: 2, GID: 3, EffectiveGID: 4}
+		client.credentials.assignIDs(userIDs, 1, 2, 0)
+		client.credentials.assignIDs(groupIDs, 3, 4, 0)
 		listener := server.openUnixStream("bind")
 		server.call("listen", listener)
 		conn := client.openUnixStream("connect")
-		client.credentials.EffectiveUID = 5
+		client.credentials.assignIDs(userIDs, 1, 5, 0)
 		accepted := server.lookUp(int32(server.call("accept", listener))).(*unixSocket)
 
 		peerOf := func(f file) []byte {
@@ -157,7 +158,7 @@ func TestLimitsOfAnotherProcess(t *testing.T) {
 		parent := restart(n.Process)
 		low, high := parent.storeWords(3, 3), parent.storeWords(9, 9)
 		child := parent.fork()
-		child.credentials = Credentials{UID: 1, EffectiveUID: 1}
+		child.credentials.assignIDs(userIDs, 1, 1, 0)
 		assert.Zero(t, parent.call("prlimit64", uint64(child.pid), limitOfFiles, low))
 		assert.Positive(t, parent.call("dup"))
 		assert.Equal(t, -int64(linux.EMFILE), child.call("dup"))

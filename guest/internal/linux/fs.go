@@ -1,13 +1,13 @@
 package linux
 
-import "encoding/binary"
-
-// Bits of a file's mode other than its type and permissions, and the type of block devices.
+// Bits of a file's mode, and the type of block devices.
 const (
-	S_ISUID = 0o4000
-	S_ISGID = 0o2000
-	S_ISVTX = 0o1000
-	S_IFBLK = 0o060000
+	S_ISUID   = 0o4000
+	S_ISGID   = 0o2000
+	S_ISVTX   = 0o1000
+	S_IXGRP   = 0o010
+	S_IALLUGO = 0o7777 // all that chmod sets
+	S_IFBLK   = 0o060000
 )
 
 // Arguments of the calls that take a directory and a path.
@@ -23,17 +23,21 @@ const (
 
 	RENAME_NOREPLACE = 1
 	RENAME_EXCHANGE  = 2
+	RENAME_WHITEOUT  = 4
 
 	X_OK = 1
+	W_OK = 2
+	R_OK = 4
 
 	UTIME_NOW  = 1<<30 - 1
 	UTIME_OMIT = 1<<30 - 2
 
-	XATTR_CREATE  = 1
-	XATTR_REPLACE = 2
+	XATTR_CREATE   = 1
+	XATTR_REPLACE  = 2
+	XATTR_SIZE_MAX = 65536
 )
 
-// Arguments of lseek, fallocate, preadv2 and pwritev2.
+// Arguments of the calls on a file's content.
 const (
 	SEEK_SET  = 0
 	SEEK_CUR  = 1
@@ -41,13 +45,23 @@ const (
 	SEEK_DATA = 3
 	SEEK_HOLE = 4
 
-	FALLOC_FL_KEEP_SIZE  = 0x1
-	FALLOC_FL_PUNCH_HOLE = 0x2
-	FALLOC_FL_ZERO_RANGE = 0x10
+	FALLOC_FL_KEEP_SIZE      = 0x1
+	FALLOC_FL_PUNCH_HOLE     = 0x2
+	FALLOC_FL_COLLAPSE_RANGE = 0x8
+	FALLOC_FL_ZERO_RANGE     = 0x10
+	FALLOC_FL_INSERT_RANGE   = 0x20
 
+	RWF_HIPRI  = 0x1
 	RWF_DSYNC  = 0x2
 	RWF_SYNC   = 0x4
+	RWF_NOWAIT = 0x8
 	RWF_APPEND = 0x10
+
+	POSIX_FADV_NOREUSE = 5 // the last advice
+
+	SYNC_FILE_RANGE_WRITE_AND_WAIT = 0x7 // all flags
+
+	MAX_RW_COUNT = 0x7ffff000 // bytes that one call transfers
 )
 
 // Arguments of flock, and of fcntl for locks.
@@ -77,10 +91,15 @@ const (
 
 	MAP_SHARED          = 0x1
 	MAP_PRIVATE         = 0x2
+	MAP_SHARED_VALIDATE = 0x3
 	MAP_TYPE            = 0xf
 	MAP_FIXED           = 0x10
 	MAP_ANONYMOUS       = 0x20
+	MAP_GROWSDOWN       = 0x100
+	MAP_HUGETLB         = 0x40000
+	MAP_SYNC            = 0x80000
 	MAP_FIXED_NOREPLACE = 0x100000
+	LEGACY_MAP_MASK     = 0x7c07f973 // the flags that MAP_SHARED_VALIDATE accepts for any file
 
 	MREMAP_MAYMOVE = 1
 
@@ -89,7 +108,14 @@ const (
 	MS_SYNC       = 4
 
 	MADV_DONTNEED = 4
+	MADV_FREE     = 8
+	MADV_REMOVE   = 9
 	MADV_COLLAPSE = 25
+
+	MLOCK_ONFAULT = 1
+	MCL_CURRENT   = 1
+	MCL_FUTURE    = 2
+	MCL_ONFAULT   = 4
 )
 
 // Events and flags of inotify.
@@ -116,6 +142,7 @@ const (
 	IN_MASK_ADD      = 0x20000000
 	IN_ISDIR         = 0x40000000
 	IN_ONESHOT       = 0x80000000
+	ALL_INOTIFY_BITS = 0xf700efff
 )
 
 // Types of file systems, in struct statfs.
@@ -126,67 +153,48 @@ const (
 	PIPEFS_MAGIC     = 0x50495045
 )
 
-// Sizes of structures, in bytes.
+// Values in struct statfs and struct statx.
 const (
-	StatfsSize = 120
-	StatxSize  = 256
-	FlockSize  = 32
+	NAME_MAX = 255
+
+	ST_VALID    = 0x20
+	ST_RELATIME = 0x1000
+
+	STATX_BASIC_STATS = 0x7ff
+	STATX_BTIME       = 0x800
+	STATX__RESERVED   = 0x80000000
 )
 
-// Statfs is struct statfs. Blocks are pages.
-type Statfs struct {
-	Type, Blocks, FreeBlocks, Files, FreeFiles, ID uint64
-}
+// Flags of memfd_create, and the commands of fcntl and ioctl that only files have.
+const (
+	MFD_CLOEXEC       = 0x1
+	MFD_ALLOW_SEALING = 0x2
+	MFD_HUGETLB       = 0x4
+	MFD_NOEXEC_SEAL   = 0x8
+	MFD_EXEC          = 0x10
 
-// Encode writes s to the first StatfsSize bytes of b.
-func (s *Statfs) Encode(b []byte) {
-	const longestName, validAndRelatime = 255, 0x1020
-	clear(b[:StatfsSize])
-	for i, field := range [...]uint64{
-		s.Type, PageSize, s.Blocks, s.FreeBlocks, s.FreeBlocks, s.Files, s.FreeFiles, s.ID, longestName, PageSize, validAndRelatime,
-	} {
-		binary.LittleEndian.PutUint64(b[8*i:], field)
-	}
-}
+	F_SETLEASE  = 1024
+	F_GETLEASE  = 1025
+	F_NOTIFY    = 1026
+	F_ADD_SEALS = 1033
+	F_GET_SEALS = 1034
 
-// EncodeStatx writes s as a struct statx to the first StatxSize bytes of b. born is the time of the file's creation.
-func (s *Stat) EncodeStatx(b []byte, born int64) {
-	const basicAndBirth = 0xfff
-	clear(b[:StatxSize])
-	for i, field := range [...]uint32{basicAndBirth, PageSize, 0, 0, uint32(s.Nlink), s.UID, s.GID, s.Mode} {
-		binary.LittleEndian.PutUint32(b[4*i:], field)
-	}
-	for i, field := range [...]uint64{s.Ino, uint64(s.Size), uint64(s.Blocks)} {
-		binary.LittleEndian.PutUint64(b[32+8*i:], field)
-	}
-	for i, t := range [...]int64{s.Atime, born, s.Ctime, s.Mtime} {
-		EncodeTimespec(b[64+TimespecSize*i:], t)
-	}
-	for i, device := range [...]uint64{s.Rdev, s.Dev} {
-		binary.LittleEndian.PutUint32(b[128+8*i:], uint32(device>>8&0xfff))
-		binary.LittleEndian.PutUint32(b[132+8*i:], uint32(device&0xff|device>>12&0xfff00))
-	}
-}
+	F_SEAL_SEAL         = 0x1
+	F_SEAL_SHRINK       = 0x2
+	F_SEAL_GROW         = 0x4
+	F_SEAL_WRITE        = 0x8
+	F_SEAL_FUTURE_WRITE = 0x10
 
-// Flock is struct flock.
-type Flock struct {
-	Type, Whence  int16
-	Start, Length int64
-	PID           int32
-}
+	FICLONE      = 0x40049409
+	FICLONERANGE = 0x4020940d
+)
 
-// DecodeFlock reads the first FlockSize bytes of b.
-func DecodeFlock(b []byte) Flock {
-	le := binary.LittleEndian
-	return Flock{int16(le.Uint16(b)), int16(le.Uint16(b[2:])), int64(le.Uint64(b[8:])), int64(le.Uint64(b[16:])), int32(le.Uint32(b[24:]))}
-}
+// Limits and versions for setgroups, capget and capset.
+const (
+	NGROUPS_MAX  = 65536
+	CAP_LAST_CAP = 40
 
-// Encode writes l to the first FlockSize bytes of b.
-func (l Flock) Encode(b []byte) {
-	le := binary.LittleEndian
-	le.PutUint16(b, uint16(l.Type))
-	le.PutUint16(b[2:], uint16(l.Whence))
-	le.PutUint64(b[8:], uint64(l.Start))
-	le.PutUint64(b[16:], uint64(l.Length))
-	le.PutUint32(b[24:], uint32(l.PID))
-}
+	LINUX_CAPABILITY_VERSION_1 = 0x19980330
+	LINUX_CAPABILITY_VERSION_2 = 0x20071026
+	LINUX_CAPABILITY_VERSION_3 = 0x20080522
+)

@@ -137,7 +137,7 @@ func (n *Node) SyncScope(dataOnly bool) volume.Scope {
 
 // StartSync begins to make a file of the disk durable, and the names in scope. It ends as sim.Disk.StartSync does.
 func (h *Handle) StartSync(scope volume.Scope, done sim.Timer) {
-	if h.own == nil && h.file != nil {
+	if h.own == nil && h.file != nil { // the file was copied to the disk after it was opened
 		h.own = h.file.Reopen()
 	}
 	if h.own != nil {

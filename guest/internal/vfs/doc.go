@@ -1,5 +1,6 @@
 // Package vfs is the file tree of a simulated machine: inodes, directories, links and locks on top of a node's disk. It knows nothing
-// of descriptors or processes, checks no permissions, and never blocks. Its errors are of type linux.Errno.
+// of descriptors or processes, and never blocks. It checks the permissions of a [User] in lookups and in changes of names; other checks
+// are the caller's. Its errors are of type linux.Errno.
 //
 // # What is on the disk
 //

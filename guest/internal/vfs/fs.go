@@ -43,8 +43,8 @@ type FS struct {
 	Root *Node
 
 	config Config
-	mounts uint64
-	growth Usage // since the latest measurement: the bytes written, and a page for each change
+	mounts uint64 // made by NewMount so far
+	growth Usage  // since the latest measurement: the bytes written, and a page for each change
 }
 
 // Mount is a part of the tree with a storage of its own. Links and renames do not cross mounts.
@@ -193,8 +193,8 @@ func (fs *FS) provideParents(path string) (dir *Node, base string) {
 
 // pathNumber is the inode number of a provided file: the same at each boot, and above those of the disk.
 func pathNumber(path string) uint64 {
-	const least = 1 << 48
-	return least | hashName(path)%least
+	const minNumber = 1 << 48
+	return minNumber | hashName(path)%minNumber
 }
 
 func hashName(name string) uint64 {
@@ -212,7 +212,8 @@ func (n *Node) provide(name string, number uint64, mode uint32, text string) *No
 	attributes := n.Mount.fs.providedAttributes(number, mode)
 	child := &Node{Attributes: &attributes, Mount: n.Mount, text: text}
 	if child.IsSymlink() {
-		child.Target, child.text = text, ""
+		child.Target = text
+		child.text = ""
 	}
 	n.attach(name, child)
 	return child

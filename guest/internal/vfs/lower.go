@@ -41,7 +41,8 @@ type lowerState struct {
 	merged bool
 	// detached has the names that have left the directory since the boot. The volume remembers those of earlier boots.
 	detached map[string]bool
-	reported bool // to Config.ReadLower
+	reported bool   // to Config.ReadLower
+	uid, gid uint32 // the owner of the children that have no node yet
 }
 
 // overlay puts a directory of the layer below n, and its subdirectories below those that were loaded from the disk.
@@ -75,6 +76,7 @@ func (n *Node) revealChild(name string) *Node {
 	child := n.provide(name, pathNumber(childPath), info.Mode, info.Target)
 	child.Modified = cmp.Or(info.Modified, child.Modified)
 	child.lower = &lowerState{LowerFile: lower}
+	child.GiveProvidedFiles(n.lower.uid, n.lower.gid)
 	return child
 }
 

@@ -35,7 +35,7 @@ type memoryFile struct {
 	attributes volume.Attributes
 	size       int64
 	extents    volume.Extents
-	pages      map[int64]*[linux.PageSize]byte // by number
+	pages      map[int64]*[linux.PageSize]byte // by number; they cover the extents, and have zeros outside them
 }
 
 func (f *memoryFile) Reopen() volume.File            { return f }
@@ -72,7 +72,8 @@ func (f *memoryFile) Write(p []byte, off int64, _ volume.WhenFull) (int, error) 
 		}
 		copy(f.pages[at/linux.PageSize][at%linux.PageSize:], p[at-off:])
 	}
-	f.size, f.extents = max(f.size, end), f.extents.Add(volume.Extent{Off: off, End: end})
+	f.size = max(f.size, end)
+	f.extents = f.extents.Add(volume.Extent{Off: off, End: end})
 	return len(p), nil
 }
 
@@ -86,7 +87,8 @@ func (f *memoryFile) Deallocate(e volume.Extent) error {
 		end := min(x.End, e.End)
 		for at := max(x.Off, e.Off); at < end; at += linux.PageSize - at%linux.PageSize {
 			part := f.pages[at/linux.PageSize][at%linux.PageSize:]
-			if part = part[:min(int64(len(part)), end-at)]; len(part) == linux.PageSize {
+			part = part[:min(int64(len(part)), end-at)]
+			if len(part) == linux.PageSize {
 				delete(f.pages, at/linux.PageSize)
 			} else {
 				clear(part)

@@ -1,19 +1,26 @@
 package vfs
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 )
 
-// Create makes a file of any type at a place. Of the attributes, it takes Mode, Device and Target.
+// Create makes a file of any type at a place. Of the attributes, it takes Mode, UID, GID, Device and Target.
 func (p Place) Create(a volume.Attributes) (_ *Node, err error) {
 	if p.Dir.Mount.watch != nil {
 		defer p.watchCreate(a.Mode)(&err)
 	}
 	if err := p.checkFree(a.Mode&linux.S_IFMT == linux.S_IFDIR); err != nil {
 		return nil, err
+	}
+	if err := p.checkChange(); err != nil {
+		return nil, err
+	}
+	if kind := a.Mode & linux.S_IFMT; p.user != nil && (kind == linux.S_IFCHR || kind == linux.S_IFBLK) {
+		return nil, linux.EPERM
 	}
 	n, err := p.Dir.CreateUnnamed(a)
 	if err != nil {
@@ -29,9 +36,11 @@ func (n *Node) CreateUnnamed(a volume.Attributes) (*Node, error) {
 	}
 	file := n.Mount.volume.NewFile()
 	now := n.now()
-	a.Number, a.Accessed, a.Modified, a.Changed, a.Born = firstNumber+file.ID(), now, now, now, now
+	a.Number = firstNumber + file.ID()
+	a.Accessed, a.Modified, a.Changed, a.Born = now, now, now, now
 	if n.Mode&linux.S_ISGID != 0 {
-		if a.GID = n.GID; a.Mode&linux.S_IFMT == linux.S_IFDIR {
+		a.GID = n.GID
+		if a.Mode&linux.S_IFMT == linux.S_IFDIR {
 			a.Mode |= linux.S_ISGID
 		}
 	}
@@ -65,8 +74,11 @@ func (p Place) Link(n *Node) (err error) {
 	switch {
 	case n.Mount != p.Dir.Mount:
 		return linux.EXDEV
-	case n.IsDir():
+	case n.IsDir() || !p.user.mayLink(n):
 		return linux.EPERM
+	}
+	if err := p.checkChange(); err != nil {
+		return err
 	}
 	if err := n.prepareChange(); err != nil {
 		return err
@@ -79,9 +91,12 @@ func (p Place) Unlink() (err error) {
 	if p.Dir.Mount.watch != nil {
 		defer p.watchRemove(false)(&err)
 	}
+	denied := p.checkChange()
 	switch {
 	case p.Node == nil:
 		return linux.ENOENT
+	case denied != nil && p.isEntry() && !p.Slash:
+		return denied
 	case p.Node.IsDir():
 		return linux.EISDIR
 	case p.Slash:
@@ -95,9 +110,12 @@ func (p Place) Rmdir() (err error) {
 	if p.Dir.Mount.watch != nil {
 		defer p.watchRemove(true)(&err)
 	}
+	denied := p.checkChange()
 	switch {
 	case p.Node == nil:
 		return linux.ENOENT
+	case denied != nil && p.isEntry():
+		return denied
 	case p.Name == ".":
 		return linux.EINVAL
 	case !p.Node.IsDir():
@@ -130,6 +148,12 @@ func Rename(from, to Place, mode RenameMode) (err error) {
 	}
 	if err := checkRename(from, to, mode); err != nil || from.Node == to.Node {
 		return err
+	}
+	if err := cmp.Or(from.checkChange(), to.checkChange()); err != nil {
+		return err
+	}
+	if !from.mayMoveTo(to.Dir) || mode == Exchange && !to.mayMoveTo(from.Dir) {
+		return linux.EACCES
 	}
 	if mode != Exchange {
 		if err := checkReplace(from.Node, to.Node); err != nil {
@@ -186,7 +210,11 @@ type assignment struct {
 
 func (p Place) bind(n *Node) error { return rebind(assignment{p, n}) }
 
-// rebind carries out assignments within one mount, as one change.
+// rebind carries out assignments within one mount, as one change that a crash keeps or loses whole. The order matters:
+//
+//  1. Provided files are copied to the volume under their old names, so that a crash that loses the change restores them.
+//  2. The volume frees all old names before it takes a new one, since an exchange does both to each name.
+//  3. The tree changes last, because the earlier steps need the old paths, and a failure must leave it as it was.
 func rebind(assignments ...assignment) error {
 	var bindings []volume.Binding
 	for _, a := range assignments {

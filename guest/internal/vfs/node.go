@@ -12,7 +12,7 @@ import (
 
 // Node is an inode: a file of any type, whatever its names are.
 type Node struct {
-	*volume.Attributes // change them through ChangeAttributes only
+	*volume.Attributes // once a program can see them, they change only through methods
 	Mount              *Mount
 
 	// Populate, if set, fills a directory when it is first looked into, or each time if Volatile is set.
@@ -22,18 +22,22 @@ type Node struct {
 	Generate func() string
 	// Jump, if set, is where a symbolic link leads, whatever its target says, as in /proc/self/fd.
 	Jump *Node
+	// Seals are the F_SEAL_* bits, which the caller enforces. They are only ever added, and only if Sealable is set.
+	Seals    uint32
+	Sealable bool
 
 	file  volume.File // nil while only the host provides it
 	text  string      // the content until then
 	lower *lowerState // nil unless the layer has the content, or entries of the directory
 
-	links  int   // its names
+	links  int   // the number of entries that lead to it
 	parent *Node // with name, its latest place; nil for the root
 	name   string
 
 	entries        []Entry // of a directory, sorted by name
-	subdirectories int
+	subdirectories int     // among the entries
 
+	// locks do not conflict. Those of one owner do not overlap, and are adjacent only if their kinds differ.
 	locks []Lock
 }
 
@@ -171,10 +175,12 @@ type Listed struct {
 
 // List returns the entries of a directory, with "." and "..", in an order that depends on the seed and the names, as ext4's does.
 func (n *Node) List(seed uint64) []Listed {
+	const selfPlace, parentPlace, firstHashedPlace = 1, 2, 3
 	entries := n.Entries()
-	list := append(make([]Listed, 0, len(entries)+2), Listed{Entry{".", n}, 1}, Listed{Entry{"..", cmp.Or(n.parent, n)}, 2})
+	list := make([]Listed, 0, len(entries)+2)
+	list = append(list, Listed{Entry{".", n}, selfPlace}, Listed{Entry{"..", cmp.Or(n.parent, n)}, parentPlace})
 	for _, e := range entries {
-		list = append(list, Listed{e, 3 + int64(sim.Mix(seed^hashName(e.Name))>>2)})
+		list = append(list, Listed{e, firstHashedPlace + int64(sim.Mix(seed^hashName(e.Name))>>2)})
 	}
 	slices.SortStableFunc(list, func(a, b Listed) int { return cmp.Compare(a.Place, b.Place) })
 	return list
@@ -225,7 +231,8 @@ func (n *Node) NoteAccess() {
 // IsProvided reports whether the host provides the file, and the program has not changed it.
 func (n *Node) IsProvided() bool { return n.file == nil }
 
-// prepareChange copies a file that the host provides to its volume, after the directories above it.
+// prepareChange copies a file that the host provides to its volume. The copy is durable at once, since the file existed before, and
+// the directories above it go first, so that the next boot can reach it.
 func (n *Node) prepareChange() error {
 	n.Mount.fs.growth[n.Mount.Kind] += linux.PageSize
 	switch {
@@ -244,7 +251,9 @@ func (n *Node) prepareChange() error {
 	}
 	file := n.Mount.volume.Install(n.Path()+markOf(n.Mode), n.text)
 	*file.Attributes() = *n.Attributes
-	n.file, n.Attributes, n.text = file, file.Attributes(), ""
+	n.file = file
+	n.Attributes = file.Attributes()
+	n.text = ""
 	return nil
 }
 

@@ -13,6 +13,8 @@ type Place struct {
 	Name  string // may be "." or "..", and is empty for the path "/"
 	Node  *Node  // nil if there is none
 	Slash bool   // the path ends in "/", so only a directory will do
+
+	user *User // who resolved the path, and whose permissions apply to changes of the place
 }
 
 // isEntry reports whether the place can be created, removed or renamed.
@@ -28,14 +30,19 @@ const (
 
 const (
 	// MaxName is the longest name in a directory, in bytes.
-	MaxName = 255
+	MaxName = linux.NAME_MAX
 	// MaxSymlinks is how many symbolic links one path may lead through.
 	MaxSymlinks = 40
 )
 
-// Lookup returns the file at a path. A relative path starts at dir.
+// Lookup is LookupAs for root.
 func (fs *FS) Lookup(dir *Node, path string, last Following) (*Node, error) {
-	p, err := fs.Resolve(dir, path, last || Following(strings.HasSuffix(path, "/")))
+	return fs.LookupAs(nil, dir, path, last)
+}
+
+// LookupAs returns the file at a path. A relative path starts at dir.
+func (fs *FS) LookupAs(user *User, dir *Node, path string, last Following) (*Node, error) {
+	p, err := fs.ResolveAs(user, dir, path, last || Following(strings.HasSuffix(path, "/")))
 	switch {
 	case err != nil:
 		return nil, err
@@ -47,47 +54,63 @@ func (fs *FS) Lookup(dir *Node, path string, last Following) (*Node, error) {
 	return p.Node, nil
 }
 
-// Resolve returns the place to which a path leads. All but its last element must exist.
+// Resolve is ResolveAs for root.
 func (fs *FS) Resolve(dir *Node, path string, last Following) (Place, error) {
+	return fs.ResolveAs(nil, dir, path, last)
+}
+
+// ResolveAs returns the place to which a path leads. All but its last element must exist, and the user must be allowed to search them.
+func (fs *FS) ResolveAs(user *User, dir *Node, path string, last Following) (Place, error) {
 	if path == "" {
 		return Place{}, linux.ENOENT
 	}
-	symlinks := 0
-	return fs.walk(dir, path, last, &symlinks)
+	w := walker{root: fs.Root, user: user}
+	p, err := w.walk(dir, path, last)
+	p.user = user
+	return p, err
 }
 
-func (fs *FS) walk(dir *Node, path string, last Following, symlinks *int) (p Place, err error) {
+// walker resolves one path.
+type walker struct {
+	root     *Node
+	user     *User
+	symlinks int // followed so far; it also bounds the recursion
+}
+
+// walk follows a path that is not empty. A final slash in the target of a final link counts as one in the path.
+func (w *walker) walk(dir *Node, path string, last Following) (p Place, err error) {
 	if path[0] == '/' {
-		dir = fs.Root
+		dir = w.root
 	}
-	slash := path[len(path)-1] == '/'
 	p = Place{Dir: dir, Node: dir}
-	for path = strings.Trim(path, "/"); path != ""; {
+	for rest := strings.Trim(path, "/"); rest != ""; {
 		var name string
-		if name, path, _ = strings.Cut(path, "/"); name == "" {
+		name, rest, _ = strings.Cut(rest, "/")
+		if name == "" {
 			continue
 		}
-		if p, err = step(p.Node, name); err != nil {
+		p, err = w.step(p.Node, name)
+		if p.Node != nil && p.Node.IsSymlink() && (rest != "" || last == Follow) {
+			p, err = w.followLink(p)
+		}
+		if err != nil {
 			return p, err
 		}
-		if p.Node != nil && p.Node.IsSymlink() && (path != "" || last == Follow) {
-			if p, err = fs.followLink(p, symlinks); err != nil {
-				return p, err
-			}
-		}
 	}
-	p.Slash = p.Slash || slash
+	p.Slash = p.Slash || strings.HasSuffix(path, "/")
 	return p, nil
 }
 
 // step looks up one element of a path in dir, which may be nil.
-func step(dir *Node, name string) (Place, error) {
+func (w *walker) step(dir *Node, name string) (Place, error) {
 	p := Place{Dir: dir, Name: name}
 	switch {
 	case dir == nil:
 		return p, linux.ENOENT
 	case !dir.IsDir():
 		return p, linux.ENOTDIR
+	case !w.user.May(dir, linux.X_OK):
+		return p, linux.EACCES
 	case name == ".":
 		p.Node = dir
 	case name == "..":
@@ -100,12 +123,13 @@ func step(dir *Node, name string) (Place, error) {
 	return p, nil
 }
 
-func (fs *FS) followLink(link Place, symlinks *int) (Place, error) {
-	if *symlinks++; *symlinks > MaxSymlinks {
+func (w *walker) followLink(link Place) (Place, error) {
+	w.symlinks++
+	if w.symlinks > MaxSymlinks {
 		return link, linux.ELOOP
 	}
 	if n := link.Node.Jump; n != nil {
 		return Place{Dir: cmp.Or(n.parent, n), Name: n.name, Node: n}, nil
 	}
-	return fs.walk(link.Dir, link.Node.Target, Follow, symlinks)
+	return w.walk(link.Dir, link.Node.Target, Follow)
 }

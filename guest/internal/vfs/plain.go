@@ -94,14 +94,16 @@ type plainFile struct {
 }
 
 func (f *plainFile) follow(name string) {
-	if f.name = name; f.file == nil {
+	f.name = name
+	if f.file == nil {
 		f.file, _ = f.volume.disk.Follow(name) // without a file, the methods fail
 	}
 }
 
 func (f *plainFile) Reopen() volume.File {
 	other := &plainFile{plainInode: f.plainInode}
-	if other.follow(f.name); other.file == nil {
+	other.follow(f.name)
+	if other.file == nil {
 		return f
 	}
 	return other

@@ -17,7 +17,8 @@ func (m *Mount) report(e fileop.Event, err error) {
 		e.Site = site()
 	}
 	if err != nil {
-		e.Err, e.Discarded = describeError(err), 0
+		e.Err = describeError(err)
+		e.Discarded = 0
 	}
 	m.watch(e)
 }
@@ -27,7 +28,7 @@ var errorTexts = map[linux.Errno]string{
 	linux.ENOENT: "no such file or directory", linux.EEXIST: "file exists", linux.ENOTEMPTY: "directory not empty",
 	linux.EISDIR: "is a directory", linux.ENOTDIR: "not a directory", linux.EXDEV: "invalid cross-device link",
 	linux.EBUSY: "device or resource busy", linux.EINVAL: "invalid argument", linux.EFBIG: "file too large",
-	linux.EPERM: "operation not permitted",
+	linux.EPERM: "operation not permitted", linux.EACCES: "permission denied",
 }
 
 func describeError(err error) string {
@@ -142,7 +143,8 @@ func (fs *FS) ReportSync(n *Node) {
 	}
 	e := fileop.Event{Op: fileop.Sync}
 	if n != nil {
-		e.Path, e.Deleted = n.eventPath(), n.IsRemoved()
+		e.Path = n.eventPath()
+		e.Deleted = n.IsRemoved()
 	}
 	m.report(e, nil)
 }
