@@ -4,9 +4,9 @@ package guest
 // Package assert writes there, and so does the Antithesis SDK where ANTITHESIS_SDK_LOCAL_OUTPUT is its name.
 const AssertFile = "/dev/seedbed"
 
-func (g *process) reportAssertOpens() {
-	if times := g.kernel.CountWorkingDevices(); times > g.assertOpens && g.options.AssertOpened != nil {
-		g.assertOpens = times
-		g.options.AssertOpened(g.program, times)
+func (e *execution) reportAssertOpens() {
+	if times := e.kernel.CountWorkingDevices(); times > e.assertOpens && e.options.AssertOpened != nil {
+		e.assertOpens = times
+		e.options.AssertOpened(e.program, times)
 	}
 }

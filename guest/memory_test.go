@@ -33,7 +33,7 @@ func TestMemoryBeginsAnew(t *testing.T) {
 			m.process = nil
 			require.NoError(t, m.restore(s, data))
 			assert.Len(t, m.Reallocate(6*pageSize), s.size)
-			m.process = &process{options: &Options{}}
+			m.process = &process{execution: &execution{options: &Options{}}}
 			all := m.Reallocate(5 * pageSize)
 			expected := make([]byte, len(all))
 			copy(expected, content)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/guest/internal/native"
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -33,8 +34,10 @@ type node struct {
 	starts  map[sim.NodeID]int // of the program, over all incarnations
 	printed *int64             // bytes that count against Limits.Output, likewise
 	machine *kernel.Machine
-	process *process // the latest
-	end     Ended    // of the one before
+	running *execution     // nil between two
+	process *process       // nil unless a WebAssembly program runs
+	system  *native.System // nil until a native program starts
+	end     Ended          // of the one before
 	hooks   *unwind.Hooks
 }
 
@@ -49,6 +52,9 @@ func (n *node) runNode(p *sim.Proc) {
 		TimeZones: n.program.image.timeZones, Aliases: n.options.Aliases, Event: n.options.Event,
 		DiskLimit: n.options.Limits.Disk, SharedMemoryLimit: n.options.Limits.SharedMemory,
 	}
+	if n.options.Root != nil {
+		config.Root = n.options.Root.files
+	}
 	var console Console
 	if n.options.Console != nil {
 		console = n.options.Console()
@@ -56,6 +62,7 @@ func (n *node) runNode(p *sim.Proc) {
 	}
 	m := kernel.Boot(p, config)
 	n.machine = m
+	defer n.closeSystem()
 	if n.starts[p.ID()] == 0 {
 		m.IdleFor(n.options.Delay)
 	}
@@ -67,10 +74,16 @@ func (n *node) runNode(p *sim.Proc) {
 		next := n.awaitLaunch()
 		next.printedInRun = n.printed
 		p.Emit(Started{next.options.Args[0]})
-		n.process = next
+		n.running = next
 		start := n.starts[p.ID()]
 		n.starts[p.ID()]++
-		n.end = n.process.runProgram(m, name, start, console)
+		if next.program.command != "" {
+			n.end = n.runCommand(next, console)
+		} else {
+			n.process = &process{execution: next, hooks: n.hooks}
+			n.end = n.process.runProgram(m, name, start, console)
+		}
+		n.running = nil
 		n.process = nil
 		p.Emit(n.end)
 		m.FinishSyncs()
@@ -84,14 +97,14 @@ func (n *node) runNode(p *sim.Proc) {
 }
 
 // awaitLaunch returns the next process, once there is one to start.
-func (n *node) awaitLaunch() *process {
+func (n *node) awaitLaunch() *execution {
 	if n.options.Launch == nil {
-		return &process{options: n.options, program: n.program, hooks: n.hooks}
+		return &execution{options: n.options, program: n.program}
 	}
 	for {
 		o := *n.options
 		if program := o.Launch(&o); program != nil {
-			return &process{options: &o, program: program, hooks: n.hooks}
+			return &execution{options: &o, program: program}
 		}
 		n.machine.IdleUntilNotified()
 		n.machine.IdleWhileStopping()
@@ -120,10 +133,10 @@ func HasHeard(n sim.Node, from sim.NodeID) bool {
 
 // DirtyPages implements volume.Mapper.
 func (n *node) DirtyPages() []volume.Page {
-	if n.process == nil || n.process.kernel == nil {
+	if n.machine == nil {
 		return nil
 	}
-	return n.process.kernel.DirtyPages()
+	return n.machine.DirtyPages()
 }
 
 // State is what readers see of a node.
@@ -138,9 +151,9 @@ type State struct {
 
 // Inspect implements sim.Inspector.
 func (n *node) Inspect() any {
-	if n.process == nil {
+	if n.running == nil {
 		return State{Ended: n.end}
 	}
-	k := n.process.kernel
-	return State{Runs: true, Said: n.process.last, Listens: k.ListeningPorts(), Loopback: k.LoopbackPorts()}
+	k := n.machine
+	return State{Runs: true, Said: n.running.last, Listens: k.ListeningPorts(), Loopback: k.LoopbackPorts()}
 }

@@ -18,6 +18,8 @@ type Options struct {
 	Hosts map[string]sim.NodeID // names that the program finds in /etc/hosts, besides its own
 	Name  string                // of the machine; empty: that of the node
 	Files map[string]string     // that the node starts with, such as "etc/server.conf"; changes go to its disk
+	// Root has further files, below Files. It may be nil.
+	Root *Root
 	// Aliases are further names in /etc/hosts, each with the addresses of several nodes. One such as "*.s3" is resolved by DNS.
 	Aliases map[string][]sim.NodeID
 	// Launch, if set, is called before each start with a copy of these options, whose Args, Env and Assert it may change. It returns

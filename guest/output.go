@@ -2,7 +2,10 @@ package guest
 
 import (
 	"bytes"
+	"io"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 )
 
 const (
@@ -12,9 +15,43 @@ const (
 	excerptBytes = 1 << 10
 )
 
+// execution is one start of a program of either kind, with its output.
+type execution struct {
+	options *Options
+	program *Program
+	kernel  *kernel.Process // nil while a snapshot is made
+	output  *lineWriter
+
+	printedInRun *int64 // bytes, by all processes of the node
+	assertOpens  int    // the latest number that Options.AssertOpened was told
+
+	printed int64  // bytes, without a pause
+	last    string // the latest line
+	why     string // the program said that it dies: of a panic, or a fatal error
+}
+
+// connectStreams describes the process to start, apart from its memory. console may be nil.
+func (e *execution) connectStreams(m *kernel.Machine, console Console) kernel.Exec {
+	e.output = &lineWriter{process: e, handle: e.emitLine, isLog: true}
+	exec := kernel.Exec{Args: e.options.Args, Env: e.options.Env, Stdout: e.output, Stderr: e.output}
+	if assert := e.options.Assert; assert != nil {
+		exec.Devices = map[string]func() io.Writer{AssertFile: func() io.Writer {
+			return &lineWriter{process: e, handle: func(line string) { assert(m.Env, line) }}
+		}}
+	}
+	if console != nil {
+		exec.Stdin = &kernel.Input{}
+		if !e.options.PrintStdout {
+			exec.Stdout = &lineWriter{process: e, handle: func(line string) { console.Print(m.Env, line) }}
+		}
+		console.Start(m.Env, exec.Stdin)
+	}
+	return exec
+}
+
 // lineWriter passes on a program's output line by line.
 type lineWriter struct {
-	process *process
+	process *execution
 	handle  func(line string)
 	isLog   bool // otherwise its lines are messages, which count against the limit of the run only until they are complete
 	begun   []byte
@@ -43,6 +80,13 @@ func (w *lineWriter) endProcess(reason *exhausted) {
 	panic(reason)
 }
 
+// flush passes on a last line that lacks its newline.
+func (w *lineWriter) flush() {
+	if len(w.begun) > 0 {
+		w.finishLine()
+	}
+}
+
 func (w *lineWriter) finishLine() {
 	line := string(w.begun)
 	w.begun = w.begun[:0]
@@ -52,14 +96,14 @@ func (w *lineWriter) finishLine() {
 	w.handle(line)
 }
 
-func (g *process) emitLine(line string) {
-	if g.why == "" && (strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")) {
-		g.why = line
+func (e *execution) emitLine(line string) {
+	if e.why == "" && (strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")) {
+		e.why = line
 	}
-	g.last = line
-	g.kernel.Logf("%s", line)
-	if g.options.Line != nil {
-		g.options.Line(g.kernel.Env, line)
+	e.last = line
+	e.kernel.Logf("%s", line)
+	if e.options.Line != nil {
+		e.options.Line(e.kernel.Env, line)
 	}
-	g.kernel.ReportEvent("log", line)
+	e.kernel.ReportEvent("log", line)
 }

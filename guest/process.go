@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -14,14 +13,12 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// process is one run of a program: an instance of its WebAssembly, joined to a process of the kernel.
+// process is the execution of a WebAssembly program: an instance, joined to a process of the kernel.
 type process struct {
-	options  *Options
-	program  *Program
+	*execution
 	instance *instance
 	memory   view
-	kernel   *kernel.Process // nil while a snapshot is made
-	hooks    *unwind.Hooks   // nil unless a replay is inspected
+	hooks    *unwind.Hooks // nil unless a replay is inspected
 	scheduler
 	preemptor *preemptor // nil without Options.Preemption
 
@@ -30,14 +27,8 @@ type process struct {
 	clockOffset time.Duration // from the kernel's monotonic clock to the runtime's
 	earlySeed   uint64        // of its randomness while a snapshot is made
 
-	printedInRun *int64 // bytes, by all processes of the node
-	assertOpens  int    // the latest number that Options.AssertOpened was told
-
-	printed int64  // bytes, without a pause
-	last    string // the latest line
-	why     string // the program said that it dies: of a panic, or a fatal error
-	exited  bool   // its memory may belong to another process
-	starved bool   // more memory was asked for than there is
+	exited  bool // its memory may belong to another process
+	starved bool // more memory was asked for than there is
 }
 
 // runProgram runs the program on a machine until it exits; start counts earlier starts. console may be nil.
@@ -50,20 +41,9 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	if err := g.loadInstance(s); err != nil {
 		return g.describeExit(err)
 	}
-	output := &lineWriter{process: g, handle: g.emitLine, isLog: true}
-	exec := kernel.Exec{Args: g.options.Args, Env: g.options.Env, Memory: addressSpace{g}, Stdout: output, Stderr: output}
+	exec := g.connectStreams(m, console)
+	exec.Memory = addressSpace{g}
 	exec.CallSite = g.findCallSite
-	if assert := g.options.Assert; assert != nil {
-		exec.Devices = map[string]func() io.Writer{AssertFile: func() io.Writer {
-			return &lineWriter{process: g, handle: func(line string) { assert(m.Env, line) }}
-		}}
-	}
-	if console != nil {
-		if exec.Stdin = (&kernel.Input{}); !g.options.PrintStdout {
-			exec.Stdout = &lineWriter{process: g, handle: func(line string) { console.Print(m.Env, line) }}
-		}
-		console.Start(m.Env, exec.Stdin)
-	}
 	g.kernel = m.Start(exec)
 	defer g.kernel.Close()
 	defer g.reportExit()
@@ -80,9 +60,7 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	err := g.instance.executor.run(g, resumePoint)
 	g.maybeEnd()
 	g.reportAssertOpens()
-	if len(output.begun) > 0 {
-		output.finishLine()
-	}
+	g.output.flush()
 	return g.describeExit(err)
 }
 

@@ -17,6 +17,8 @@ import (
 
 // Program is a compiled program. It can be many nodes, in many worlds at once.
 type Program struct {
+	command string // of a native program, which has an empty image and no engine
+
 	level     optimization
 	engine    engine
 	image     *image
@@ -65,6 +67,9 @@ func (p *Program) Mentions(text string) bool {
 
 // Close frees what the program holds. No world may run it any more.
 func (p *Program) Close() error {
+	if p.command != "" {
+		return nil
+	}
 	p.pool.close()
 	return p.engine.close()
 }

@@ -75,7 +75,7 @@ func (p *Program) canKeepSnapshot(start int) bool {
 }
 
 func (p *Program) takeSnapshot(s *snapshot, o *Options, key string) {
-	g := &process{options: o, program: p, earlySeed: sim.DeepHash(key)}
+	g := &process{execution: &execution{options: o, program: p}, earlySeed: sim.DeepHash(key)}
 	defer g.releaseInstance()
 	if err := g.runUpToJoin(); err != nil {
 		end := g.describeExit(err)

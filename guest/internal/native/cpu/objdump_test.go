@@ -69,10 +69,10 @@ func compareWithObjdump(t *testing.T, path string) {
 		if i := bytes.IndexByte(code, escape); i >= 0 && emulated.MatchString(fields[2]) {
 			address += uint64(i)
 			listed = append(listed, address)
-			covered := slices.Contains(undecided, address) || (scan.UndecidedTSC && strings.Contains(line, "rdtsc"))
+			covered := slices.Contains(undecided, address)
 			assert.True(t, covered || slices.Contains(sites, address), "missed %s", line)
 		}
 	}
 	assert.Subset(t, listed, sites)
-	t.Logf("objdump: %d, sites: %d, undecided: %x, undecided TSC: %v", len(listed), len(sites), undecided, scan.UndecidedTSC)
+	t.Logf("objdump: %d, sites: %d, undecided: %x", len(listed), len(sites), undecided)
 }

@@ -15,10 +15,8 @@ import (
 type Scan struct {
 	// Sites are instructions, and can be patched.
 	Sites []uint64
-	// Undecided are byte patterns that may be instructions or data, other than those of rdtsc and rdtscp.
+	// Undecided are byte patterns that may be instructions or data.
 	Undecided []uint64
-	// UndecidedTSC says that there is such a pattern of rdtsc or rdtscp.
-	UndecidedTSC bool
 	// NotELF says that the file is no ELF file for amd64, so that nothing is known about it.
 	NotELF bool
 }
@@ -49,8 +47,6 @@ func ScanCode(elf []byte) Scan {
 		case m.role == emulatedOpcode:
 			scan.Sites = append(scan.Sites, m.offset)
 		case m.role != unknown || s.guessRole(m.address) == operandByte:
-		case m.kind == ReadsTSC:
-			scan.UndecidedTSC = true
 		default:
 			scan.Undecided = append(scan.Undecided, m.offset)
 		}

@@ -47,7 +47,7 @@ var scans = []struct {
 	{"invalid data after a switch", elftest.Build(framed("ffe0 0fa2 06")), Scan{Undecided: at(2)}},
 	{"data that overruns", elftest.Build(framed("ffe0 0fa2 b8")), Scan{Undecided: at(2)}},
 	{"overlapping instructions", elftest.Build(framed("7401 b80fa29090 c3")), Scan{Undecided: at(3)}},
-	{"table", elftest.Build(framed("c3"), bare("0fa2 0f31 c3")), Scan{Undecided: at(1), UndecidedTSC: true}},
+	{"table", elftest.Build(framed("c3"), bare("0fa2 0f31 c3")), Scan{Undecided: at(1, 3)}},
 	{"called", elftest.Build(framed("e801000000 c3"), bare("0fa2 c3 0fa2")), Scan{Sites: at(6), Undecided: at(9)}},
 	{"seemingly called", elftest.Build(framed("48b8 e804000000 000000 c3"), bare("0fa2 c3")), Scan{Undecided: at(11)}},
 	{"operand in unknown code", elftest.Build(bare(longCode + "b80fa20000 c3")), Scan{}},

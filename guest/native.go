@@ -1,0 +1,108 @@
+package guest
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/guest/internal/native"
+	"github.com/seedbed-sim/seedbed/guest/internal/rootfs"
+	"github.com/seedbed-sim/seedbed/internal/host/shortage"
+)
+
+// OpenCommand returns a program that is a Linux executable or script among the files of its node, as a rule those of Options.Root.
+// A name without a slash is looked up in the PATH of Options.Env. It fails unless the host is linux/amd64 with seccomp.
+func OpenCommand(name string) (*Program, error) {
+	if name == "" {
+		return nil, errors.New("the command is empty")
+	}
+	if err := native.CheckHost(); err != nil {
+		return nil, err
+	}
+	shortage.WatchMemory()
+	return &Program{command: name, image: new(image)}, nil
+}
+
+// Root is a tree of the host's files that nodes see below their disks. They cannot change it: their writes go to their disks.
+type Root struct{ files *rootfs.Root }
+
+// OpenRoot returns the files of a directory, or the host's system directories if that is "". mounts adds files or directories of the
+// host, by their path on the node.
+func OpenRoot(directory string, mounts map[string]string) (*Root, error) {
+	files := rootfs.System()
+	var err error
+	if directory != "" {
+		files, err = rootfs.Directory(directory)
+	}
+	for _, nodePath := range slices.Sorted(maps.Keys(mounts)) {
+		if err == nil {
+			files, err = files.With(nodePath, mounts[nodePath])
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &Root{files}, nil
+}
+
+// cannotExecute is the exit code with which a shell reports a command that it cannot start.
+const cannotExecute = 127
+
+// runCommand runs a native program until it exits. console may be nil.
+func (n *node) runCommand(e *execution, console Console) Ended {
+	if n.system == nil {
+		n.system = native.NewSystem(n.machine)
+	}
+	command := native.Command{Exec: e.connectStreams(n.machine, console), Path: e.program.command, MemoryLimit: uint64(e.options.Memory)}
+	program, err := n.system.Start(command)
+	if err != nil {
+		return Ended{Code: cannotExecute, Why: err.Error()}
+	}
+	e.kernel = program.Process()
+	n.machine.RunUntil(func() bool {
+		e.printed = 0 // a turn is short, so only the limit of the whole run applies
+		e.reportAssertOpens()
+		n.checkRoot()
+		return program.End() != nil
+	})
+	e.output.flush()
+	return e.describeNativeExit(program.End())
+}
+
+// checkRoot ends seedbed if a file of the host could not be read: the program's reaction must not become a verdict.
+func (n *node) checkRoot() {
+	if root := n.options.Root; root != nil && root.files.Err() != nil {
+		shortage.Exit(root.files.Err())
+	}
+}
+
+func (n *node) closeSystem() {
+	if n.system != nil {
+		n.system.Close()
+	}
+}
+
+func (e *execution) describeNativeExit(reason error) Ended {
+	const killed = 137
+	switch reason := reason.(type) { //nolint:errorlint // never wrapped
+	case *kernel.Overflow:
+		return e.describeNativeExit(e.options.Limits.describeOverflow(reason))
+	case *exhausted:
+		return Ended{Code: killed, Why: reason.Error(), Exhausted: reason.what}
+	case *native.LimitError:
+		return Ended{Code: killed, Why: reason.Error(), Exhausted: reason.Resource}
+	case *native.BusyError:
+		shortage.Exit(fmt.Errorf("%s: %w", e.options.Name, reason))
+	case *kernel.Exit:
+		if reason.Signal != 0 {
+			return Ended{Code: reason.Code, Why: reason.Error()}
+		}
+		if reason.Code == 0 {
+			return Ended{}
+		}
+		return Ended{Code: reason.Code, Why: e.why}
+	}
+	panic(reason) // it came from a callback of Options
+}
