@@ -88,6 +88,7 @@ func TestChangesOfIDs(t *testing.T) {
 	s.fails(syscall.Access("secret", 4), syscall.EACCES)
 	s.ok(changeIDs(syscall.SYS_SETFSUID, strangerID, 0, 0))
 	s.fails(tryOpen("secret", syscall.O_RDONLY), syscall.EACCES)
+	s.ok(changeIDs(syscall.SYS_SETFSUID, 0, 0, 0), tryOpen("secret", syscall.O_RDONLY))
 }
 
 func TestPermissionsOfFiles(t *testing.T) {
