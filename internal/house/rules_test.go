@@ -118,6 +118,7 @@ var moduleUsers = map[packageSet]packageSet{
 	"github.com/tetratelabs/wazero/...":      "guest guest/internal/wasm",
 	"golang.org/x/sys/...":                   backEnds + "guest guest/build",
 	"golang.org/x/arch/...":                  backEnds,
+	"github.com/ianlancetaylor/demangle":     "guest/internal/native/backtrace",
 	"go.yaml.in/yaml/v3":                     "guest/world/... tools/...",
 	"github.com/twmb/franz-go/...":           "internal/services/kafka/...",
 	"github.com/pierrec/lz4/v4":              "internal/services/kafka/...",
