@@ -1,0 +1,3 @@
+program: .
+nodes: 1
+workload: {program: ., args: spin}
