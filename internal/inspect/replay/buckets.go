@@ -64,10 +64,9 @@ func (r *Run) Stores(limit Limit) (stores []Store, last Moment, err error) {
 
 func newRequest(step *sim.Step, client string, f objectstore.Served) Request {
 	q := f.Request
-	outcome := strings.TrimSuffix(strings.TrimPrefix(f.String(), "Served{"+q.String()), "}")
 	r := Request{
 		Step: step.N, At: step.At, Client: client, Op: q.Op, Status: f.Response.Status, Code: f.Response.Code,
-		ETag: strings.Trim(f.Response.ETag, `"`), Text: q.String() + strings.ReplaceAll(outcome, " "+f.Client.String(), " "+client),
+		ETag: strings.Trim(f.Response.ETag, `"`), Text: f.Describe(client),
 		paths: []string{q.Bucket + "/" + q.Key},
 	}
 	for _, o := range q.Objects {
