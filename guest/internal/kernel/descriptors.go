@@ -311,7 +311,11 @@ func (c *call) writeFile(f file, b []byte, written int) (int64, error) {
 	incomplete := err == nil && total < len(b) && f.canPoll() || errnoOf(err) == linux.EAGAIN
 	switch {
 	case incomplete && c.mayBlock(f):
-		return c.awaitEvents(f, linux.Writable, func(c *call) (int64, error) { return c.writeFile(f, b, total) })
+		retry := func(c *call) (int64, error) { return c.writeFile(f, b, total) }
+		if counter, ok := f.(*eventCounter); ok { // its POLLOUT only means that 1 fits
+			return c.awaitCondition(f, 0, func() bool { return counter.hasRoom(b) }, retry)
+		}
+		return c.awaitEvents(f, linux.Writable, retry)
 	case total == 0:
 		return 0, err
 	}

@@ -263,13 +263,16 @@ func (e *eventCounter) write(b []byte) (int, error) {
 	if len(b) != 8 || binary.LittleEndian.Uint64(b) == math.MaxUint64 {
 		return 0, linux.EINVAL
 	}
-	added := binary.LittleEndian.Uint64(b)
-	if added >= math.MaxUint64-e.value {
+	if !e.hasRoom(b) {
 		return 0, linux.EAGAIN
 	}
-	e.value += added
+	e.value += binary.LittleEndian.Uint64(b)
 	e.writes++
 	return 8, nil
+}
+
+func (e *eventCounter) hasRoom(addend []byte) bool {
+	return binary.LittleEndian.Uint64(addend) < math.MaxUint64-e.value
 }
 
 func (e *eventCounter) poll() (events linux.Events) {

@@ -271,11 +271,13 @@ func controlProcess(c *call) (int64, error) {
 	case linux.PR_GET_TIMERSLACK:
 		return int64(s.timerSlack), nil
 	case linux.PR_SET_NAME:
-		return setThreadName(c)
+		name, err := c.string(1)
+		s.name = name
+		return 0, err
 	case linux.PR_GET_NAME:
 		b := c.bytesAt(value, linux.TASK_COMM_LEN)
 		clear(b)
-		copy(b[:len(b)-1], cmp.Or(c.thread.name, c.commandName()))
+		copy(b, c.commandName())
 		return 0, nil
 	case linux.PR_GET_SECCOMP:
 		return 0, nil
@@ -297,19 +299,6 @@ func storeSetting(setting *uint64, value uint64, valid bool) (int64, error) {
 		*setting = value
 	}
 	return 0, checkArguments(valid)
-}
-
-// setThreadName renames the caller. A process has the name of its first thread.
-func setThreadName(c *call) (int64, error) {
-	name, err := c.string(1)
-	switch {
-	case err != nil:
-	case c.thread.id == 0 || c.thread.id == c.pid:
-		c.settings.name = name
-	default:
-		c.thread.name = name
-	}
-	return 0, err
 }
 
 // kernelRelease is the version of Linux that a machine claims.

@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"encoding/binary"
+	"math"
 	"testing"
 	"time"
 
@@ -169,15 +170,14 @@ func TestLimitsOfAnotherProcess(t *testing.T) {
 	})
 }
 
-func TestAThreadHasItsOwnNameAndCPUTime(t *testing.T) {
+func TestAThreadHasItsOwnCPUTime(t *testing.T) {
 	runNetNodes(t, func(n netNode) {
 		c := restart(n.Process)
 		c.Compute(time.Minute)
-		c.call("prctl", linux.PR_SET_NAME, c.store([]byte("server")))
+		c.call("getpid")
 		c.idleThread = c.NewThread(c.flat)
 		c.idleThread.SetID(c.AllocateID())
-		c.call("prctl", linux.PR_SET_NAME, c.store([]byte("worker")))
-		assert.Equal(t, "server", c.Name())
+
 		now := c.storeWords(0, 0)
 		c.call("clock_gettime", linux.CLOCK_PROCESS_CPUTIME_ID, now)
 		assert.Positive(t, c.loadWord(now))
@@ -206,5 +206,38 @@ func TestABatchOfQueriesIsAnsweredAtOnce(t *testing.T) {
 			"id\x81\x80\x00\x01\x00\x00\x00\x00\x00\x00" + aaaa,
 			"id\x81\x83\x00\x01\x00\x00\x00\x00\x00\x00" + unknown,
 		}, readDatagrams(c.lookUp(int32(fd)).(*udpSocket)))
+	})
+}
+
+func TestAWriteToAnEventCounterWaitsUntilItFits(t *testing.T) {
+	runNetNodes(t, func(n netNode) {
+		c := restart(n.Process)
+		counter := uint64(c.call("eventfd", 1))
+		c.call("write", counter, c.storeWords(math.MaxUint64-1), 8)
+		assert.False(t, c.blocked[0].CanResume())
+		c.call("read", counter, c.storeWords(0), 8)
+		assert.True(t, c.blocked[0].CanResume())
+	})
+}
+
+func TestALocalMessageAllocatesOnlyItsPacket(t *testing.T) {
+	runNetNodes(t, func(n netNode) {
+		const first, second = 3, 4
+		c := restart(n.Process)
+		buffer := c.storeWords(0)
+		c.call("socketpair", linux.AF_UNIX, linux.SOCK_STREAM, 0, buffer)
+		assert.LessOrEqual(t, testing.AllocsPerRun(9, func() {
+			c.call("write", first, buffer, 8)
+			c.call("recvfrom", second, buffer, 8)
+		}), 2.0, "the data and the queue")
+
+		fd := uint64(c.call("socket", linux.AF_INET, linux.SOCK_DGRAM))
+		name, length := c.store(sockaddr(inet.Loopback4, 7)), c.storeWords(linux.SockaddrInSize)
+		c.call("bind", fd, name, linux.SockaddrInSize)
+		assert.LessOrEqual(t, testing.AllocsPerRun(9, func() {
+			c.call("sendto", fd, buffer, 8, 0, name, linux.SockaddrInSize)
+			c.call("recvfrom", fd, buffer, 8, 0, name, length)
+		}), 3.0, "the datagram, its data and the queue")
+		assert.Empty(t, c.blocked)
 	})
 }

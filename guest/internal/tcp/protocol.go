@@ -132,6 +132,7 @@ func (c *Conn) sendHandshake() {
 	}
 }
 
+// send transmits one packet with the current acknowledgement and window, and so cancels a delayed acknowledgement.
 func (c *Conn) send(kind kind, at uint64, data []byte) {
 	m := packet{kind: kind, dialler: c.key.dialled, number: c.key.number, answer: c.answer, at: at, data: data}
 	if m.dialler {

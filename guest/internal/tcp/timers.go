@@ -134,6 +134,8 @@ func (c *Conn) retransmit() {
 	}
 }
 
+// handleTimer retransmits, probes or gives up if that is due. A delayed acknowledgement comes last, since any other
+// packet carries it.
 func (c *Conn) handleTimer(now time.Duration) {
 	switch {
 	case c.retryAt > now:
