@@ -118,6 +118,7 @@ func TestEveryCommandTakesEveryForm(t *testing.T) {
 func TestEveryCommandRejectsBadFilesAlike(t *testing.T) {
 	s := newSavedRun(t)
 	s.write("empty", "\uFEFF\r\n")
+	s.write("commented", "// mine\n"+s.read("plan"))
 	s.write("notes", "some notes")
 	s.write("package.json", `{"name": "x"}`)
 	for _, file := range []string{"plan", "finding", "trace"} {
@@ -126,6 +127,8 @@ func TestEveryCommandRejectsBadFilesAlike(t *testing.T) {
 	for arguments, want := range map[string]string{
 		"":              "needs SCENARIO --seed N, or a file",
 		"missing.json":  "missing.json: no such file",
+		"found/missing": "found/missing: no such file",
+		"commented":     "commented: line 1: invalid character",
 		"empty":         "empty is empty",
 		"notes":         "notes is not a plan, a finding or a trace",
 		"package.json":  "package.json is not a plan, a finding or a trace",

@@ -145,7 +145,9 @@ func (c *Choice) NamesFile(arg string) bool {
 		return !hasFlag && err == nil && info.Mode().IsRegular() && c.holdsRun(arg)
 	}
 	if err != nil { // it is neither, so its form only chooses the error message
-		return !hasFlag && (strings.Contains(base, ".") || filepath.IsAbs(arg))
+		dir, _ := filepath.Split(arg)
+		_, dirErr := os.Stat(dir)
+		return !hasFlag && (strings.Contains(base, ".") || filepath.IsAbs(arg) || dirErr == nil)
 	}
 	return !hasFlag || !info.IsDir()
 }

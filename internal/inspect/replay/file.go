@@ -62,10 +62,11 @@ func (r *Run) readTrace(data io.ReaderAt, size int64) (err error) {
 func (r *Run) readJSON(data []byte) (err error) {
 	var fields struct{ Finding, Plan, Scenario, Format, Nodes json.RawMessage }
 	wellFormed := json.Unmarshal(data, &fields) == nil
+	resemblesPlan := bytes.TrimSpace(data)[0] == '{' || bytes.Contains(data, []byte(`"faults":`)) // as below a comment
 	switch {
 	case fields.Finding != nil:
 		err = r.readFinding(data, fields.Plan)
-	case bytes.TrimSpace(data)[0] != '{', wellFormed && fields.Format == nil && fields.Nodes == nil:
+	case !resemblesPlan, wellFormed && fields.Format == nil && fields.Nodes == nil:
 		return fmt.Errorf(`%s is not %s; "plan --out", "sweep" and "run --trace" write those`, r.File, expectedForms)
 	default:
 		r.Plan, err = nemesis.ReadPlan(r.File, data)
