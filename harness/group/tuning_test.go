@@ -13,10 +13,13 @@ import (
 
 func TestOddLimitsComeFromThePlan(t *testing.T) {
 	p := elections.Calm(3)
-	require.Zero(t, Draw(&harness.Run{Plan: p}, LimitsOf(p)).Limit)
+	var o Options
+	draws := harness.Scenario{Build: func(r *harness.Run) { o = Draw(r, LimitsOf(r.Plan)) }}
+	require.Empty(t, draws.Run(p, harness.Options{}).Stack)
+	require.Zero(t, o.Limit)
 
 	p.Faults = []nemesis.Event{{At: 1, Fault: OddLimits{Size: 3}}}
-	o := Draw(&harness.Run{Plan: p}, LimitsOf(p))
+	draws.Run(p, harness.Options{})
 	require.Equal(t, 3, o.Limit)
 	require.Equal(t, 3, o.MaxBatch)
 	require.Equal(t, checkers.Valid, elections.Run(p, harness.Options{}).Verdict)

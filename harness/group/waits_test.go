@@ -99,7 +99,10 @@ func TestACoreIsLive(t *testing.T) {
 					p.Faults = slices.DeleteFunc(p.Faults, func(e nemesis.Event) bool { // what the nodes outside the drawn core suffer
 						return e.Until == nemesis.Forever || slices.Contains([]string{"bit_rot", "misdirected_write", "read_error"}, nemesis.KindName(e.Fault))
 					})
-					ids := (&harness.Run{Plan: p}).Servers()
+					var ids []sim.NodeID
+					for id := range sim.NodeID(p.Nodes) {
+						ids = append(ids, id+1)
+					}
 					outside := ids[nemesis.Majority(p.Nodes):]
 					p.Core = ids[:nemesis.Majority(p.Nodes)]
 					lasting := p.Duration - time.Second

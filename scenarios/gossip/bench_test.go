@@ -8,6 +8,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/nemesis"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // sweepGC is the garbage collector's target in a sweep.
@@ -24,7 +25,10 @@ func BenchmarkLargeCluster(b *testing.B) {
 				b.Fatal(err)
 			}
 			p := s.Plan(8)
-			ids := (&harness.Run{Plan: p}).Servers()
+			var ids []sim.NodeID
+			for id := range sim.NodeID(p.Nodes) {
+				ids = append(ids, id+1)
+			}
 			p.Core, p.Faults = nil, []nemesis.Event{{At: time.Second, Until: 9 * time.Second, Fault: nemesis.SwizzleClog{Nodes: ids, Release: ids}}}
 			steps := uint64(0)
 			for range b.N {
