@@ -100,6 +100,26 @@ func storyOf(t *trace.Reader, most uint64) ([]Sentence, string, error) {
 	return append(list, s.violation(reason)), reason, nil
 }
 
+// violation is the last sentence.
+func (s *story) violation(reason string) Sentence {
+	subject := "This"
+	if s.header.Step == 0 {
+		subject = "The completed run"
+	}
+	return Sentence{Step: s.header.Step, At: s.at, Text: fmt.Sprintf("%s violates %s: %s.", subject, s.header.Property, reason)}
+}
+
+// summarizeDetail returns the violation's headline with its proof, and without a final period.
+func (s *story) summarizeDetail() string {
+	text := strings.TrimSuffix(s.excerpt(s.headline, mostReason), ".")
+	for _, more := range []string{s.proof, describeDifference(s.headline)} {
+		if more != "" {
+			text += ". " + more
+		}
+	}
+	return text
+}
+
 func newStory(h trace.Header) *story {
 	return &story{
 		header: h, words: compile(h.Words), logs: newLogs(h.Words), end: cmp.Or(h.Step, math.MaxUint64),

@@ -167,26 +167,6 @@ func (s *story) sentences() []Sentence {
 	return s.alike(list)
 }
 
-// violation is the last sentence.
-func (s *story) violation(reason string) Sentence {
-	subject := "This"
-	if s.header.Step == 0 {
-		subject = "The completed run"
-	}
-	return Sentence{Step: s.header.Step, At: s.at, Text: fmt.Sprintf("%s violates %s: %s.", subject, s.header.Property, reason)}
-}
-
-// summarizeDetail returns the violation's headline with its proof, and without a final period.
-func (s *story) summarizeDetail() string {
-	text := strings.TrimSuffix(s.excerpt(s.headline, mostReason), ".")
-	for _, more := range []string{s.proof, describeDifference(s.headline)} {
-		if more != "" {
-			text += ". " + more
-		}
-	}
-	return text
-}
-
 const (
 	muchLeft  = 4 // steps that are left out, of which it is worth while to say where; fewer are counted with the next
 	muchLost  = 8 // messages of a link, of which it is worth while to say so
