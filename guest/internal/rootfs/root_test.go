@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
+	_ "github.com/seedbed-sim/seedbed/internal/testkit/rapidseed"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
