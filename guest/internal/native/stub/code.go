@@ -28,9 +28,14 @@ const (
 	handlerOffset = 0x800
 )
 
-// control is the memory that a process shares with seedbed. Only the side whose turn it is may touch it.
+// control is the memory that a process shares with seedbed. Apart from the fields that pass the turn, only the side
+// whose turn it is may touch it.
 type control struct {
-	turn      uint32 // a futex
+	turn uint32 // a futex
+	// Each side sets its flag before it waits for the futex, and reads the other's after it has passed the turn, so no wakeup is lost.
+	stubSleeps, seedbedSleeps uint32
+	yields                    int32 // how often the stub may yield the CPU before it sleeps
+
 	resumes   uint32 // whether the guest runs after the calls
 	parent    uint64 // seedbed's pid
 	callCount uint64
@@ -71,6 +76,7 @@ const (
 // Instructions that package x86 lacks. The last four use AX.
 var (
 	systemCall  = []byte{0x0f, 0x05}
+	memoryFence = []byte{0x0f, 0xae, 0xf0}
 	readFSBase  = []byte{0xf3, 0x48, 0x0f, 0xae, 0xc0}
 	readGSBase  = []byte{0xf3, 0x48, 0x0f, 0xae, 0xc8}
 	writeFSBase = []byte{0xf3, 0x48, 0x0f, 0xae, 0xd0}
@@ -138,21 +144,41 @@ func (a *assembler) emitHandler() {
 	a.emitServer()
 }
 
-// emitServer emits the loop that passes the turn to seedbed, and makes its calls until it resumes the guest.
-func (a *assembler) emitServer() {
+// emitHandover emits code that passes the turn to seedbed, and waits to get it back.
+func (a *assembler) emitHandover() {
 	var c control
 	turn := controlField(unsafe.Offsetof(c.turn))
-	obey := a.NewLabel()
+	yields := controlField(unsafe.Offsetof(c.yields))
+	sleeps := controlField(unsafe.Offsetof(c.stubSleeps))
+	wait := a.NewLabel()
+	sleep := a.NewLabel()
+	done := a.NewLabel()
 
-	report := a.Here()
 	a.Store(x86.Long, turn, x86.Imm(seedbedsTurn))
+	a.Emit(memoryFence...)
+	a.jumpIf(x86.Long, controlField(unsafe.Offsetof(c.seedbedSleeps)), x86.Equal, 0, wait)
 	a.callHost(unix.SYS_FUTEX, controlAddress, futexWake, 1)
-	wait := a.Here()
-	a.jumpIf(x86.Long, turn, x86.NotEqual, seedbedsTurn, obey)
-	a.callHost(unix.SYS_FUTEX, controlAddress, futexWait, seedbedsTurn, 0)
+
+	a.Bind(wait)
+	a.jumpIf(x86.Long, turn, x86.NotEqual, seedbedsTurn, done)
+	a.jumpIf(x86.Long, yields, x86.LessOrEqual, 0, sleep)
+	a.Combine(x86.Long, x86.Sub, yields, x86.Imm(1))
+	a.callHost(unix.SYS_SCHED_YIELD)
 	a.Jump(x86.Always, wait)
 
-	a.Bind(obey)
+	a.Bind(sleep)
+	a.Store(x86.Long, sleeps, x86.Imm(1))
+	a.callHost(unix.SYS_FUTEX, controlAddress, futexWait, seedbedsTurn, 0)
+	a.Store(x86.Long, sleeps, x86.Imm(0))
+	a.Jump(x86.Always, wait)
+	a.Bind(done)
+}
+
+// emitServer emits the loop that makes seedbed's calls until it resumes the guest.
+func (a *assembler) emitServer() {
+	var c control
+	report := a.Here()
+	a.emitHandover()
 	a.emitCalls(report)
 	a.jumpIf(x86.Long, controlField(unsafe.Offsetof(c.resumes)), x86.Equal, 0, report)
 	a.Move(x86.Quad, x86.AX, controlField(unsafe.Offsetof(c.fsBase)))

@@ -165,9 +165,7 @@ func (p *Process) passTurn(resumes bool) error {
 	if resumes {
 		c.resumes = 1
 	}
-	atomic.StoreUint32(&c.turn, stubsTurn)
-	p.callFutex(futexWake, 1, nil)
-	p.awaitTurn()
+	p.handOver()
 	switch {
 	case c.remaining == 0 && c.callCount == 0:
 		return nil
@@ -178,12 +176,32 @@ func (p *Process) passTurn(resumes bool) error {
 	return fmt.Errorf("the host refuses %s (%w)", linux.CallName(failed.number), unix.Errno(-failed.result))
 }
 
+// handOver lets the stub run until it passes the turn back.
+func (p *Process) handOver() {
+	c := p.control
+	host := &hostCPUs[p.cpu]
+	yields := host.grantYields()
+	atomic.StoreInt32(&c.yields, min(yields, 1)) // once, so that it sleeps if the next turn is another stub's
+	atomic.StoreUint32(&c.turn, stubsTurn)
+	if atomic.LoadUint32(&c.stubSleeps) != 0 {
+		p.callFutex(futexWake, 1, nil)
+	}
+	for ; yields > 0 && atomic.LoadUint32(&c.turn) == stubsTurn; yields-- {
+		if !host.yield() {
+			break
+		}
+	}
+	p.awaitTurn()
+}
+
 // awaitTurn waits for the stub, and interrupts a guest that runs for long.
 func (p *Process) awaitTurn() {
 	timeout := unix.NsecToTimespec(int64(tickPeriod))
 	for atomic.LoadUint32(&p.control.turn) == stubsTurn {
 		// Go's own preemption interrupts the wait about as often as it would time out, so that counts too.
+		atomic.StoreUint32(&p.control.seedbedSleeps, 1)
 		errno := p.callFutex(futexWait, stubsTurn, &timeout)
+		atomic.StoreUint32(&p.control.seedbedSleeps, 0)
 		if errno != unix.ETIMEDOUT && errno != unix.EINTR {
 			continue
 		}

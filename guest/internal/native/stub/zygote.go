@@ -168,7 +168,8 @@ func buildFilter() (filter []unix.SockFilter) {
 	require(unix.AUDIT_ARCH_X86_64)
 	load(number)
 	for _, call := range []uint32{
-		unix.SYS_FUTEX, unix.SYS_RT_SIGRETURN, unix.SYS_MMAP, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE,
+		unix.SYS_SCHED_YIELD, unix.SYS_RT_SIGRETURN, unix.SYS_FUTEX,
+		unix.SYS_MMAP, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE,
 		unix.SYS_OPEN, unix.SYS_CLOSE, unix.SYS_CLONE, unix.SYS_PRCTL, unix.SYS_ARCH_PRCTL, unix.SYS_GETPPID, unix.SYS_EXIT_GROUP,
 	} {
 		filter = append(filter, unix.SockFilter{Code: ifEqual, K: call, Jf: 1}, allow)
