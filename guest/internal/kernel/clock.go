@@ -70,6 +70,10 @@ func (p *Process) CatchUp() {
 		p.fs.maps.maybeWriteBack()
 		p.maybeDie()
 	}
+	if p.scheduler != nil { // sidecars get their share of the CPU
+		p.runSchedulerOrWait(p.Elapsed())
+		p.maybeDie()
+	}
 }
 
 // Wait lets time pass until ready is true, or until a time of Monotonic. It reports whether the process was idle, even briefly.

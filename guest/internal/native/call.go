@@ -136,33 +136,11 @@ func (t *thread) raisesSIGPIPE() bool {
 // interruptCall ends the blocked call for a signal handler.
 func (t *thread) interruptCall(action stub.SignalAction) {
 	const callInstructionBytes = 2
-	deadline := t.blocked.Deadline()
 	result, mayRestart := t.blocked.Interrupt()
 	t.finishCall(result)
-	t.storeRemainingTime(max(deadline-t.system.machine.Monotonic(), 0))
 	if mayRestart && action.Flags&stub.Restart != 0 {
 		t.registers.AX = t.number
 		t.registers.IP -= callInstructionBytes
-	}
-}
-
-// storeRemainingTime tells an interrupted call how much of its timeout is left, if it asks. A null pointer makes the write fail.
-func (t *thread) storeRemainingTime(remaining time.Duration) {
-	host := t.process.space.host
-	timespec := stub.BytesOf(new(unix.NsecToTimespec(int64(remaining))))
-	switch t.number {
-	case unix.SYS_NANOSLEEP:
-		host.Write(t.args[1], timespec)
-	case unix.SYS_CLOCK_NANOSLEEP:
-		if t.args[1]&unix.TIMER_ABSTIME == 0 {
-			host.Write(t.args[3], timespec)
-		}
-	case unix.SYS_PPOLL:
-		host.Write(t.args[2], timespec)
-	case unix.SYS_PSELECT6:
-		host.Write(t.args[4], timespec)
-	case unix.SYS_SELECT:
-		host.Write(t.args[4], stub.BytesOf(new(unix.NsecToTimeval(int64(remaining)))))
 	}
 }
 

@@ -68,6 +68,7 @@ func (s *space) hideHostCPU(a area) {
 		return
 	}
 	scan := a.backing.analyze().scan()
+	a.backing.patches = scan.Sites
 	if scan.NotELF || a.protection&unix.PROT_WRITE != 0 {
 		s.trapCPUQueries()
 	}
@@ -84,6 +85,11 @@ func (s *space) hideHostCPU(a area) {
 			s.host.Protect(page, pageSize, a.protection&notExecutable)
 		}
 	}
+}
+
+func (s *space) isPatched(address uint64) bool {
+	a := s.areaAt(address)
+	return a != nil && slices.Contains(a.backing.patches, a.offset+address-a.start)
 }
 
 // addressesOf returns the addresses of those offsets of its file that the area shows.

@@ -86,6 +86,7 @@ func (t *thread) exec(directory int32, pathAddress, argsAddress, envAddress uint
 	p.resetHandlers()
 	p.hasExecuted = true
 	t.tid = p.pid
+	t.kernel.SetID(t.tid)
 	t.name = ""
 	t.load(image)
 	return nil

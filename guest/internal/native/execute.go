@@ -114,8 +114,12 @@ func (t *thread) fetchInstruction() []byte {
 // emulateInstruction performs the next instruction if it asks about the CPU. Only rdtsc is a stop: whether the others trap in generated
 // code depends on the host.
 func (t *thread) emulateInstruction() (reached stop, emulated bool) {
+	code := t.fetchInstruction()
+	if code[0] == cpu.Patch && !t.process.space.isPatched(t.registers.IP) {
+		return noStop, false // the program's own hlt, with which C libraries crash
+	}
 	cycles := cyclesPerNanosecond * uint64(t.process.space.host.Clock().Monotonic)
-	instruction := cpu.Emulate(t.fetchInstruction(), &t.registers, t.system.machine.Rand().Uint64, cycles)
+	instruction := cpu.Emulate(code, &t.registers, t.system.machine.Rand().Uint64, cycles)
 	if instruction == cpu.ReadsTSC {
 		return atTimestamp, true
 	}

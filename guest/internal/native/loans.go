@@ -60,6 +60,9 @@ func (l *loans) begin(number uint64, args *[6]uint64) {
 	default:
 		l.direction = bothWays
 	}
+	if number == unix.SYS_RECVFROM && args[3]&unix.MSG_TRUNC != 0 { // its result counts bytes that it does not store
+		l.direction = bothWays
+	}
 }
 
 // Bytes implements kernel.Memory.
@@ -115,8 +118,7 @@ func (l *loans) settle(result int64) (settled int64, checksum uint32) {
 		if loan.direction != bothWays && l.unit == 1 {
 			checksum = crc32.Update(checksum, castagnoli, loan.data)
 		}
-		// An interrupted select must leave its sets as they were.
-		if loan.direction != toKernel && result != -int64(unix.EINTR) && !l.process.space.host.Write(loan.changes()) {
+		if loan.direction != toKernel && !l.process.space.host.Write(loan.changes()) {
 			settled = -int64(unix.EFAULT)
 		}
 	}

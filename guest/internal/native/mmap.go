@@ -79,9 +79,6 @@ func (t *thread) mapMemory() (int64, error) {
 	case offset > math.MaxInt64-roundUp(length):
 		return 0, unix.EOVERFLOW
 	}
-	if err := checkMapFlags(flags); err != nil {
-		return 0, err
-	}
 	start, err := t.process.space.chooseAddress(hint, roundUp(length), flags)
 	if err != nil {
 		return 0, err
@@ -100,6 +97,9 @@ func (t *thread) mapMemory() (int64, error) {
 			return 0, err
 		}
 	}
+	if err := kernel.CheckMapFlags(int32(flags), a.backing.file); err != nil {
+		return 0, err
+	}
 	if err := t.process.reserve(a); err != nil {
 		return 0, err
 	}
@@ -117,27 +117,6 @@ func normalizeProtection(protection uint32) uint32 {
 		return unix.PROT_NONE
 	}
 	return protection&allProtections | unix.PROT_READ
-}
-
-// checkMapFlags refuses the flags that Linux refuses on ext4 without DAX or reserved huge pages.
-func checkMapFlags(flags int) error {
-	const validated = unix.MAP_TYPE | unix.MAP_FIXED | unix.MAP_ANONYMOUS | unix.MAP_32BIT | unix.MAP_GROWSDOWN | unix.MAP_DENYWRITE |
-		unix.MAP_EXECUTABLE | unix.MAP_LOCKED | unix.MAP_NORESERVE | unix.MAP_POPULATE | unix.MAP_NONBLOCK | unix.MAP_STACK
-	kind := flags & unix.MAP_TYPE
-	anonymous := flags&unix.MAP_ANONYMOUS != 0
-	switch {
-	case kind == 0 || kind > unix.MAP_SHARED_VALIDATE || anonymous && kind == unix.MAP_SHARED_VALIDATE:
-		return unix.EINVAL
-	case anonymous && flags&unix.MAP_HUGETLB != 0:
-		return unix.ENOMEM
-	case anonymous:
-		return nil
-	case flags&(unix.MAP_HUGETLB|unix.MAP_GROWSDOWN) != 0:
-		return unix.EINVAL
-	case flags&unix.MAP_SYNC != 0, kind == unix.MAP_SHARED_VALIDATE && flags&^validated != 0:
-		return unix.EOPNOTSUPP // with MAP_SYNC, a database would take its stores for durable
-	}
-	return nil
 }
 
 func (s *space) chooseAddress(hint, length uint64, flags int) (uint64, error) {

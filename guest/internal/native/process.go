@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -35,9 +34,8 @@ type process struct {
 
 	stopped, zombie bool
 	// status is its latest change of state. If unreported is set, no wait has consumed it.
-	status      unix.WaitStatus
-	unreported  bool
-	childrenCPU time.Duration // of those that it has reaped
+	status     unix.WaitStatus
+	unreported bool
 }
 
 const initPID = 1

@@ -76,6 +76,7 @@ type backing struct {
 	file       *kernel.MappedFile // may be nil
 	hostPath   string             // set if the file is mapped directly from the host
 	memory     *stub.Shared       // belongs to the file if there is one; may be nil
+	patches    []uint64           // offsets in the file that hideHostCPU has patched
 	onFree     func()             // may be nil
 }
 

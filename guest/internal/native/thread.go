@@ -49,6 +49,7 @@ type thread struct {
 func (p *process) addThread(tid int) *thread {
 	t := &thread{system: p.system, process: p, tid: tid, loans: loans{process: p}}
 	t.kernel = p.kernel.NewThread(&t.loans)
+	t.kernel.SetID(tid)
 	p.threads = append(p.threads, t)
 	p.system.threads = append(p.system.threads, t)
 	return t
@@ -130,6 +131,7 @@ func (t *thread) end() {
 		t.blocked = nil
 	}
 	t.leaveSpace()
+	t.kernel.Close()
 	t.ended = true
 	t.process.threads = without(t.process.threads, t)
 	t.system.threads = without(t.system.threads, t)

@@ -12,9 +12,8 @@ import (
 )
 
 var waitCalls = handlers{
-	unix.SYS_WAIT4:     (*thread).waitForStatus,
-	unix.SYS_WAITID:    (*thread).waitForInfo,
-	unix.SYS_GETRUSAGE: (*thread).getUsage,
+	unix.SYS_WAIT4:  (*thread).waitForStatus,
+	unix.SYS_WAITID: (*thread).waitForInfo,
 }
 
 const (
@@ -112,12 +111,12 @@ func (t *thread) awaitChild(q childQuery, usageAddress uint64, report func(child
 		if child == nil {
 			return report(nil), err
 		}
-		cpuTime := child.kernel.CPUTime() + child.childrenCPU
+		cpuTime := child.kernel.CPUTime()
 		if q.options&unix.WNOWAIT == 0 {
 			child.unreported = false
 			child.reapIfZombie()
 			if child.zombie {
-				t.process.childrenCPU += cpuTime
+				t.process.kernel.AddChildTime(child.kernel)
 			}
 		}
 		storeUnlessNull(t, usageAddress, unix.Rusage{Utime: unix.NsecToTimeval(int64(cpuTime))})
@@ -166,13 +165,4 @@ func (t *thread) waitForInfo() (int64, error) {
 		storeUnlessNull(t, infoAddress, info)
 		return 0
 	})
-}
-
-func (t *thread) getUsage() (int64, error) {
-	who, address := t.int(0), t.args[1]
-	if who != unix.RUSAGE_CHILDREN {
-		return t.callKernel()
-	}
-	store(t, address, unix.Rusage{Utime: unix.NsecToTimeval(int64(t.process.childrenCPU))})
-	return 0, nil
 }
