@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -56,6 +57,7 @@ func (n *node) runCommand(e *execution, console Console) Ended {
 		n.system = native.NewSystem(n.machine)
 	}
 	command := native.Command{Exec: e.connectStreams(n.machine, console), Path: e.program.command, MemoryLimit: uint64(e.options.Memory)}
+	n.watchCommand(e, &command)
 	program, err := n.system.Start(command)
 	if err != nil {
 		return Ended{Code: cannotExecute, Why: err.Error()}
@@ -79,8 +81,12 @@ func (n *node) checkRoot() {
 }
 
 func (n *node) closeSystem() {
-	if n.system != nil {
-		n.system.Close()
+	if n.system == nil {
+		return
+	}
+	defer n.system.Close()
+	if n.hooks != nil {
+		n.hooks.LastThreads(false)
 	}
 }
 
@@ -94,7 +100,7 @@ func (e *execution) describeNativeExit(reason error) Ended {
 	case *native.LimitError:
 		return Ended{Code: killed, Why: reason.Error(), Exhausted: reason.Resource}
 	case *native.BusyError:
-		shortage.Exit(fmt.Errorf("%s: %w", e.options.Name, reason))
+		shortage.Exit(fmt.Errorf("%s, seed %d: %w", cmp.Or(e.options.Name, e.kernel.ID().String()), engineOf(e.kernel.Env).RootSeed(), reason))
 	case *kernel.Exit:
 		if reason.Signal != 0 {
 			return Ended{Code: reason.Code, Why: reason.Error()}

@@ -54,6 +54,7 @@ func (n *node) runNode(p *sim.Proc) {
 	}
 	if n.options.Root != nil {
 		config.Root = n.options.Root.files
+		config.ReadRootFile = watchRoot(p.Env, n.options.Root)
 	}
 	var console Console
 	if n.options.Console != nil {

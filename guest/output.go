@@ -3,9 +3,9 @@ package guest
 import (
 	"bytes"
 	"io"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 )
 
 const (
@@ -97,7 +97,7 @@ func (w *lineWriter) finishLine() {
 }
 
 func (e *execution) emitLine(line string) {
-	if e.why == "" && (strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")) {
+	if e.why == "" && logline.BeginsGoCrash(line) {
 		e.why = line
 	}
 	e.last = line

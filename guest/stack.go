@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 )
@@ -32,11 +33,13 @@ func (g *process) suspend() *unwind.Process {
 
 // findCallSite returns the file and line of the system call in progress, outside the standard library. In a dependency that is
 // mostly a thin wrapper, so the next files that led there follow it.
-func (g *process) findCallSite() string {
+func (g *process) findCallSite() string { return formatCallSite(g.suspend().CallStack()) }
+
+func formatCallSite(stack unwind.Stack) string {
 	const mostFiles = 3
 	var positions []string
 	previous := ""
-	for _, f := range g.suspend().CallStack() {
+	for _, f := range stack {
 		if f.IsStandard() || strings.HasPrefix(f.Function, "golang.org/x/sys/") || f.File == previous {
 			continue
 		}
@@ -82,28 +85,46 @@ func (g *process) reportExit() {
 
 // reportOutput tells the hooks of a system call that has an effect outside the program.
 func (g *process) reportOutput(number uint64, args *[6]uint64) {
+	reportCall(g.hooks, g.kernel, g, number, args)
+}
+
+// callerMemory reads the arguments of a system call. An invalid address gives an empty string.
+type callerMemory interface {
+	readText(address, length uint64) string
+	readPath(address uint64) string
+}
+
+func reportCall(hooks *unwind.Hooks, caller *kernel.Process, memory callerMemory, number uint64, args *[6]uint64) {
 	c := unwind.Call{Name: linux.CallName(number)}
 	switch c.Name {
 	case "write", "pwrite64", "sendto":
 		c.Bytes = int(args[2])
 		if args[0] == 1 || args[0] == 2 {
-			text, _ := g.memory.read(uint32(args[1]), uint32(args[2]))
-			c.Text = strings.TrimSuffix(string(text), "\n")
+			c.Text = strings.TrimSuffix(memory.readText(args[1], args[2]), "\n")
 		}
 	case "writev", "pwritev", "pwritev2", "sendmsg", "sendmmsg", "sendfile", "fsync", "fdatasync", "sync_file_range", "ftruncate", "fallocate":
 	case "msync":
 		c.Object = "a memory map"
+	case "unlink", "mkdir", "rmdir":
+		c.Object = memory.readPath(args[0])
+	case "rename", "link":
+		c.Object = memory.readPath(args[0]) + " to " + memory.readPath(args[1])
 	case "unlinkat", "mkdirat":
-		c.Object = g.readPath(args[1])
+		c.Object = memory.readPath(args[1])
 	case "renameat", "renameat2", "linkat":
-		c.Object = g.readPath(args[1]) + " to " + g.readPath(args[3])
+		c.Object = memory.readPath(args[1]) + " to " + memory.readPath(args[3])
 	default:
 		return
 	}
 	if c.Object == "" {
-		c.Object, c.Network = g.kernel.DescribeDescriptor(int32(args[0])), g.kernel.IsSocket(int32(args[0]))
+		c.Object, c.Network = caller.DescribeDescriptor(int32(args[0])), caller.IsSocket(int32(args[0]))
 	}
-	g.hooks.Output(c)
+	hooks.Output(c)
+}
+
+func (g *process) readText(address, length uint64) string {
+	text, _ := g.memory.read(uint32(address), uint32(length))
+	return string(text)
 }
 
 func (g *process) readPath(at uint64) string {

@@ -31,12 +31,12 @@ type Failure struct {
 type Divergence struct {
 	Step     uint64 // the first that differs; 0 if there is none to show
 	One, Two string // that step in either recorded run
-	Why      string // there is none
+	Why      string // there is none, or the system call of a native program that differs before it
 }
 
 func (d *Divergence) String() string {
 	switch {
-	case d.Step == 0:
+	case d.Step == 0, d.Why != "":
 		return d.Why
 	case d.One == d.Two:
 		return fmt.Sprintf("step %d differs in data that is not printed, or in earlier disk writes: %s", d.Step, d.One)
@@ -52,19 +52,24 @@ func (s *Scenario) Confirm(first *Result) (*Failure, error) {
 		o.UntilStep = first.Steps
 	}
 	var file bytes.Buffer
-	again, hashes, err := s.recordHashes(first.Plan, o, &file)
+	var recording hashing
+	again, err := s.recordRun(first.Plan, o, &file, &recording)
 	if err != nil {
 		return nil, err
 	}
 	f.Again, f.Trace = *again, file.Bytes()
 	var other bytes.Buffer
-	third, otherHashes, err := s.recordHashes(first.Plan, o, &other)
+	comparing := hashing{calls: recording.calls.newComparison()}
+	third, err := s.recordRun(first.Plan, o, &other, &comparing)
 	if err != nil {
 		return nil, err
 	}
 	switch {
 	case again.DeepHash != third.DeepHash || again.Hash != third.Hash:
-		f.Divergence, err = findDivergence(hashes, otherHashes, f.Trace, other.Bytes())
+		f.Divergence, err = findDivergence(recording.hashes, comparing.hashes, f.Trace, other.Bytes())
+		if err == nil {
+			comparing.calls.explainDivergence(f.Divergence, func(id sim.NodeID) string { return s.NodeName(first.Plan, id) })
+		}
 	case again.Hash != first.Hash || again.Steps != first.Steps:
 		f.Divergence = &Divergence{Why: fmt.Sprintf("the first run had hash %016x after %d steps, but two replays of its plan had %016x after %d: "+
 			"state leaks from one run into the next", first.Hash, first.Steps, again.Hash, again.Steps)}
@@ -159,6 +164,7 @@ type hashing struct {
 	sim.Observer
 	world  *sim.World
 	hashes []uint64
+	calls  callLog
 }
 
 func (h *hashing) Step(s *sim.Step) {

@@ -289,6 +289,19 @@ func (n *incarnation) Logf(format string, args ...any) {
 	}
 }
 
+// MixIntoHash implements nativehook.Env.
+func (n *incarnation) MixIntoHash(value uint64) {
+	if n.guard&(guardVoid|guardDoomed) == 0 {
+		n.w.hash = Mix(n.w.hash ^ value)
+	}
+}
+
+// Observer implements nativehook.Env.
+func (n *incarnation) Observer() Observer { return (*port)(n).Observer() }
+
+// RootSeed implements nativehook.Env.
+func (n *incarnation) RootSeed() uint64 { return n.w.config.Seed }
+
 // fact is the step of a fact that departs.
 func (w *World) fact(n *incarnation, fact Fact) {
 	if w.crashesBefore(n, searchhook.Fact) {

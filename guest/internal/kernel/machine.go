@@ -269,6 +269,12 @@ func withKillPoint(name string, h handler) handler {
 // WasSignalled reports whether the latest process was sent a signal from outside, even if Start has come before its end.
 func (m *Machine) WasSignalled() bool { return m.signalled }
 
+// MarkSignalled makes WasSignalled true, since a process was killed on which the main one may depend.
+func (m *Machine) MarkSignalled() { m.signalled = true }
+
+// Caller returns the process that made the call in progress, or else the latest, and whether Config.Event is being called.
+func (m *Machine) Caller() (p *Process, inEvent bool) { return m.current, m.inEvent }
+
 // FinishSyncs runs the machine until the syncs of a dead process have completed. On Linux they delay its exit.
 func (m *Machine) FinishSyncs() {
 	for len(m.fs.syncs) > 0 {

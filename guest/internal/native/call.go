@@ -40,6 +40,9 @@ func (t *thread) beginCall() {
 	r := &t.registers
 	t.number = uint64(uint32(r.AX))
 	t.args = [...]uint64{r.DI, r.SI, r.DX, r.R10, r.R8, r.R9}
+	if entered := t.process.program.command.Entered; entered != nil {
+		entered(t.number, &t.args)
+	}
 	h := (*thread).callKernel
 	if t.number < linux.Calls && dispatch[t.number] != nil {
 		h = dispatch[t.number]

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/native/cpu"
 	"github.com/seedbed-sim/seedbed/guest/internal/native/stub"
+	"github.com/seedbed-sim/seedbed/internal/host/pulse"
 )
 
 // stop is a point at which a thread's execution is the same on every host.
@@ -64,6 +65,7 @@ func (t *thread) runToStop() stop {
 		if reached != noStop {
 			break
 		}
+		pulse.Beat() // to the watchdog, a wait for the host process looks like a deadlock
 		if firstTrap == 0 {
 			firstTrap = host.CPUTime()
 		}

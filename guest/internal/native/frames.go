@@ -43,6 +43,7 @@ func (t *thread) describeSignalStack() stub.SignalStack {
 
 // enterHandler saves the thread's state on its stack, and makes it call the signal's handler. context has the details of a fault.
 func (t *thread) enterHandler(info stub.SignalInfo, context stub.Context) {
+	t.lastHandled = unix.Signal(info.Signal)
 	const redZone, floatAlignment, directionFlag, userCode, userStack = 128, 64, 1 << 10, 0x33, 0x2b
 	signal := unix.Signal(info.Signal)
 	action := &t.process.actions[signal]

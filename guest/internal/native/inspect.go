@@ -76,3 +76,19 @@ func (p *process) Status() kernel.Status {
 	}
 	return status
 }
+
+// Caller returns the process of the thread that runs or ran last, or nil if that thread has ended.
+func (s *System) Caller() *kernel.Process {
+	if s.current == nil || s.current.ended {
+		return nil
+	}
+	return s.current.process.kernel
+}
+
+// DescribeCaller describes that thread, if Caller is not nil.
+func (s *System) DescribeCaller() ThreadState { return s.current.describe() }
+
+// ReadCallerMemory fills b from the memory of that thread, if Caller is not nil.
+func (s *System) ReadCallerMemory(address uint64, b []byte) bool {
+	return s.current.process.space.host.Read(address, b)
+}

@@ -44,8 +44,9 @@ type Command struct {
 	ComputeTime time.Duration
 
 	// The following may be nil.
-	Crashed func(Crash) // any of its processes dies of a fault or aborts
-	Traced  func(Call)  // a system call has its result
+	Crashed func(Crash)                          // any of its processes dies of a fault or aborts
+	Entered func(number uint64, args *[6]uint64) // a system call begins
+	Traced  func(Call)                           // a system call has its result
 }
 
 // Crash is the death of a process by a signal that indicates a bug.
@@ -53,6 +54,8 @@ type Crash struct {
 	Signal     int
 	SignalName string
 	Thread     ThreadState
+	// InCrashHandler is set if the latest handler that the thread has entered was one for such a signal.
+	InCrashHandler bool
 }
 
 // Call is a finished system call.
@@ -98,8 +101,11 @@ type BusyError struct {
 
 func (e *BusyError) Error() string {
 	where := ""
-	if len(e.Thread.Stack) > 0 {
-		where = ", in " + e.Thread.Stack[0].String()
+	const maxFrames = 4
+	separator := ", in "
+	for _, frame := range e.Thread.Stack[:min(len(e.Thread.Stack), maxFrames)] {
+		where += separator + frame.String()
+		separator = " ← "
 	}
 	return fmt.Sprintf("unsupported: thread %d of %s computed for %v without a system call%s; native threads switch only at calls, "+
 		"so a loop that waits for another thread must sleep, yield, read the clock or change nothing", e.Thread.TID, e.Thread.Command, e.After, where)

@@ -222,8 +222,10 @@ func (t *thread) deliverFault() {
 
 // dieOf ends the thread's process by the default action of a signal.
 func (t *thread) dieOf(signal unix.Signal) {
-	if crashed := t.process.program.command.Crashed; crashed != nil && crashSignals.has(signal) {
-		crashed(Crash{Signal: int(signal), SignalName: unix.SignalName(signal), Thread: t.describe()})
+	g := t.process.program
+	endsWithLimitError := g.starved && t.process == g.root
+	if crashed := g.command.Crashed; crashed != nil && crashSignals.has(signal) && !endsWithLimitError {
+		crashed(Crash{Signal: int(signal), SignalName: unix.SignalName(signal), Thread: t.describe(), InCrashHandler: crashSignals.has(t.lastHandled)})
 	}
 	t.process.exit(unix.WaitStatus(signal))
 }

@@ -176,12 +176,19 @@ func (s *System) ProcessIDs() (pids []int) {
 	return pids
 }
 
-// Kill sends SIGKILL to one process, as the OOM killer does. It must be called by the machine, between two turns.
-func (s *System) Kill(pid int) {
-	defer s.runner.Unpin()
-	if p := s.findProcess(pid); p != nil {
-		p.exit(unix.WaitStatus(unix.SIGKILL))
+// Kill sends SIGKILL to one process, as the OOM killer does, and returns its name. It may be called even during a system call: the
+// process runs no more code, and ends in one of the machine's next turns.
+func (s *System) Kill(pid int) (command string) {
+	p := s.findProcess(pid)
+	if p == nil || p.zombie {
+		return ""
 	}
+	p.stopped = false
+	for _, t := range p.threads {
+		t.pending = signalQueue{} // no handler may come first
+		t.pending.add(stub.SignalInfo{Signal: int32(unix.SIGKILL)})
+	}
+	return p.kernel.Name()
 }
 
 // findProcess returns a live process or a zombie, or nil.

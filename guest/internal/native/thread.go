@@ -40,6 +40,7 @@ type thread struct {
 	// savedMask is the mask to return to, while a call such as ppoll has replaced it. Otherwise it is nil.
 	savedMask   *signalSet
 	pending     signalQueue
+	lastHandled unix.Signal      // the latest whose handler it has entered
 	signalStack stub.SignalStack // disabled if its size is 0
 
 	// Addresses that matter when the thread ends; 0 if unset.

@@ -21,12 +21,15 @@ type (
 	Program struct{}
 )
 
-func NewSystem(*kernel.Machine) *System         { return &System{} }
-func (*System) Start(Command) (*Program, error) { return nil, CheckHost() }
-func (*System) Close()                          {}
-func (*System) Digest() uint64                  { return 0 }
-func (*System) Threads() []ThreadState          { return nil }
-func (*System) ProcessIDs() []int               { return nil }
-func (*System) Kill(int)                        {}
-func (*Program) End() error                     { return nil }
-func (*Program) Process() *kernel.Process       { return nil }
+func NewSystem(*kernel.Machine) *System              { return &System{} }
+func (*System) Start(Command) (*Program, error)      { return nil, CheckHost() }
+func (*System) Close()                               {}
+func (*System) Digest() uint64                       { return 0 }
+func (*System) Threads() []ThreadState               { return nil }
+func (*System) ProcessIDs() []int                    { return nil }
+func (*System) Kill(int) string                      { return "" }
+func (*System) Caller() *kernel.Process              { return nil }
+func (*System) DescribeCaller() ThreadState          { return ThreadState{} }
+func (*System) ReadCallerMemory(uint64, []byte) bool { return false }
+func (*Program) End() error                          { return nil }
+func (*Program) Process() *kernel.Process            { return nil }

@@ -13,3 +13,10 @@ func Read() time.Duration {
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r)
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
+
+// ReadWithChildren adds the time of the child processes that have ended. Those of native programs end when their world is closed.
+func ReadWithChildren() time.Duration {
+	var r syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_CHILDREN, &r)
+	return Read() + time.Duration(r.Utime.Nano()+r.Stime.Nano())
+}

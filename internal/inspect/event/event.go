@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -27,6 +28,7 @@ type Event struct {
 type Data struct {
 	Start   *Start         `json:"start,omitempty"`
 	Exit    *Exit          `json:"exit,omitempty"`
+	Died    *unwind.Died   `json:"died,omitempty"`
 	Fault   *Fault         `json:"fault,omitempty"` // set for every step of sim.KindFault
 	Switch  *Switch        `json:"switch,omitempty"`
 	Request *ObjectRequest `json:"request,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -44,6 +45,8 @@ func FromPayload(s *sim.Step, h *trace.Header) Data {
 			reason = strings.ToValidUTF8(reason[:trace.MaxText], "") + "…"
 		}
 		return Data{Exit: &Exit{Code: code, Reason: reason, Hang: fact.IsEndless()}}
+	case unwind.Died:
+		return Data{Died: &fact}
 	case preemptplan.Preempted:
 		return Data{Switch: &Switch{fact.Switch}}
 	case servedFact:

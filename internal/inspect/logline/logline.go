@@ -1,7 +1,8 @@
 // Package logline parses a line of a program's output into its level and its template.
 //
 // It knows the text and JSON formats of slog, zap, zerolog, logrus and hclog, those of glog and klog, bracketed levels such as
-// NATS's [ERR], and panics. The HTML report mirrors LevelOf in report/page/loglevel.js; both are tested on testdata/levels.txt.
+// NATS's [ERR], those of Redis, PostgreSQL and Python, and panics.
+// The HTML report mirrors LevelOf in report/page/loglevel.js; both are tested on testdata/levels.txt.
 package logline
 
 import (
@@ -74,7 +75,7 @@ func LevelOf(text string) Level {
 	switch {
 	case strings.HasPrefix(text, "{"):
 		return matchLevel(jsonLevel, text)
-	case strings.HasPrefix(text, "panic: "), strings.HasPrefix(text, "fatal error: "):
+	case BeginsGoCrash(text):
 		return Fatal
 	case strings.Contains(text, "http: panic serving "):
 		return Error
@@ -82,7 +83,7 @@ func LevelOf(text string) Level {
 	if m := glogLevel.FindStringSubmatch(text); m != nil {
 		return Info + Level(strings.Index("IWEF", m[1]))
 	}
-	if l := max(matchLevel(logfmtLevel, text), matchLevel(zapLevel, text)); l != None {
+	if l := max(matchLevel(logfmtLevel, text), matchLevel(zapLevel, text), matchServerLevel(text)); l != None {
 		return l
 	}
 	words, names := 0, 0

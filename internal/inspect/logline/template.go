@@ -14,7 +14,7 @@ const mostTemplateBytes = 300
 //
 //	2000/01/01 00:00:12 [ERR] dial 10.0.0.2:4222: refused   →   [ERR] dial #: refused
 func Template(text string) string {
-	text = removeColors(text)
+	text = TrimServerPrefix(removeColors(text))
 	var b []byte
 	masked := -1 // the length of b after the latest mask, while no word has followed
 	for text != "" && len(b) < mostTemplateBytes {
@@ -63,6 +63,9 @@ var timestamp = regexp.MustCompile(`^(?:\[\d+\] )?\d[\d/:.+TZ-]*[:/][\d/:.+TZ-]*
 
 // TrimTime removes the program's own timestamp from a line.
 func TrimTime(text string) string {
+	if trimmed := TrimServerPrefix(text); trimmed != text {
+		return trimmed
+	}
 	if at := timestamp.FindStringIndex(text); at != nil {
 		return text[:at[0]] + text[at[1]:]
 	}

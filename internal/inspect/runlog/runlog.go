@@ -28,6 +28,7 @@ const (
 	Resume Kind = "resume"
 	Start  Kind = "start"
 	Exit   Kind = "exit"
+	Death  Kind = "death" // of one native process
 )
 
 // Entry is one line of the log.
@@ -134,6 +135,8 @@ func Describe(e *event.Event) (Kind, string) {
 		return Start, "the program starts"
 	case e.Start != nil:
 		return Start, "the program " + logline.Clean(e.Start.Program) + " starts"
+	case e.Died != nil:
+		return Death, logline.Clean(e.Died.String())
 	case e.Exit != nil:
 		return Exit, logline.Clean(e.Exit.String())
 	}

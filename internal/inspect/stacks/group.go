@@ -14,6 +14,7 @@ import (
 type Group struct {
 	Count     int          `json:"count"`
 	IDs       []uint64     `json:"ids"`
+	Process   string       `json:"process,omitempty"` // set if they are threads of a native process
 	State     string       `json:"state"`             // see unwind.Goroutine
 	Sends     bool         `json:"sends,omitempty"`   // they wait to send on a channel
 	Objects   []string     `json:"objects,omitempty"` // that they wait for, without duplicates
@@ -27,11 +28,11 @@ type Group struct {
 func (p *Program) Groups() []Group {
 	groups, index := []Group{}, map[string]int{}
 	for _, g := range p.Goroutines {
-		key := fmt.Sprint(g.State, g.Sends, g.CreatedBy, g.Stack)
+		key := fmt.Sprint(g.Process, g.State, g.Sends, g.CreatedBy, g.Stack)
 		i, known := index[key]
 		if !known {
 			i, index[key] = len(groups), len(groups)
-			groups = append(groups, Group{State: g.State, Sends: g.Sends, Since: g.Since, Latest: g.Since, Stack: g.Stack, CreatedBy: g.CreatedBy})
+			groups = append(groups, Group{Process: g.Process, State: g.State, Sends: g.Sends, Since: g.Since, Latest: g.Since, Stack: g.Stack, CreatedBy: g.CreatedBy})
 		}
 		groups[i].add(g)
 	}
@@ -69,7 +70,8 @@ func (g *Group) waits() bool { return g.State != unwind.Running && g.State != un
 
 // Matches reports whether a pattern occurs in the state, or in a function or a position of the stack or the origin.
 func (g *Group) Matches(pattern *regexp.Regexp) bool {
-	return pattern.MatchString(g.describeWait(len(g.Objects))) || matchesStack(pattern, g.Stack) || matchesStack(pattern, unwind.Stack{g.CreatedBy})
+	return g.isThreads() && pattern.MatchString(g.Process) ||
+		pattern.MatchString(g.describeWait(len(g.Objects))) || matchesStack(pattern, g.Stack) || matchesStack(pattern, unwind.Stack{g.CreatedBy})
 }
 
 // Matches reports whether a pattern occurs in the call, in its text, or in a function or a position of its stack.
@@ -79,6 +81,6 @@ func (c *Call) Matches(pattern *regexp.Regexp) bool {
 
 func matchesStack(pattern *regexp.Regexp, s unwind.Stack) bool {
 	return slices.ContainsFunc(s, func(f unwind.Frame) bool {
-		return pattern.MatchString(f.Function) || pattern.MatchString(fmt.Sprintf("%s:%d", f.File, f.Line))
+		return pattern.MatchString(f.Function) || pattern.MatchString(f.Location())
 	})
 }

@@ -220,14 +220,16 @@ func promoteHolder(suspects []Suspect) {
 	}
 }
 
-func (g *Group) wantsLock() bool { return strings.HasSuffix(g.State, "Lock") }
+func (g *Group) wantsLock() bool { return strings.HasSuffix(g.State, "Lock") || g.wantsNativeLock() }
 
 // isBlocked reports whether the goroutines wait for something that correct programs grant soon.
 func (g *Group) isBlocked() bool {
 	return g.Sends || g.wantsLock() || g.State == "semacquire" || strings.HasSuffix(g.State, "(nil chan)")
 }
 
-func (g *Group) isListening() bool { return g.calls("internal/poll.(*FD).Accept") }
+func (g *Group) isListening() bool {
+	return g.calls("internal/poll.(*FD).Accept") || slices.Contains(eventLoopCalls, g.State)
+}
 
 // servesCaller reports whether the goroutines handle a request or run a test, so that somebody waits for them.
 func (g *Group) servesCaller() bool {

@@ -1,6 +1,7 @@
 package stacks
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -27,7 +28,7 @@ func FormatProgram(p *Program, groups []Group) string {
 	default:
 		fmt.Fprintf(&b, "%s: ", p.Name)
 	}
-	if b.WriteString(countGoroutines(len(p.Goroutines))); shown < len(p.Goroutines) {
+	if b.WriteString(p.formatCount()); shown < len(p.Goroutines) {
 		fmt.Fprintf(&b, ", %d shown", shown)
 	}
 	b.WriteString("\n")
@@ -66,7 +67,7 @@ func writeStack(b *strings.Builder, stack unwind.Stack, createdBy unwind.Frame) 
 	const widest = 56
 	names := make([]string, len(stack))
 	for i, f := range stack {
-		names[i] = f.Name()
+		names[i] = cmp.Or(f.Name(), "?")
 	}
 	if createdBy.Function != "" {
 		names, stack = append(names, "created by "+createdBy.Name()), append(stack[:len(stack):len(stack)], createdBy)
@@ -76,13 +77,13 @@ func writeStack(b *strings.Builder, stack unwind.Stack, createdBy unwind.Frame) 
 		width = max(width, min(len(name), widest))
 	}
 	for i, f := range stack {
-		fmt.Fprintf(b, "    %-*s  %s:%d\n", width, names[i], f.File, f.Line)
+		fmt.Fprintf(b, "    %-*s  %s\n", width, names[i], f.Location())
 	}
 }
 
 // summarize says how many goroutines wait, for what, and since when.
 func (g *Group) summarize(now Moment) string {
-	text := countGoroutines(g.Count) + ": " + g.describeWait(objectsShown)
+	text := g.formatCount() + ": " + g.describeWait(objectsShown)
 	if !g.waits() {
 		return text
 	}
@@ -107,11 +108,11 @@ func (g *Group) describeWait(mostObjects int) string {
 	return text
 }
 
-func countGoroutines(n int) string {
+func countNoun(n int, noun string) string {
 	if n == 1 {
-		return "1 goroutine"
+		return "1 " + noun
 	}
-	return fmt.Sprint(n, " goroutines")
+	return fmt.Sprint(n, " ", noun, "s")
 }
 
 // FormatSuspect prints a suspect with its whole stack.
@@ -135,7 +136,7 @@ func (s *Suspect) headline() string {
 
 // Describe says what the goroutines wait for, as seen from the moment at which the first began to.
 func (s *Suspect) Describe() string {
-	text := countGoroutines(s.Count)
+	text := s.formatCount()
 	if s.waits() {
 		verb := " wait"
 		if s.Count == 1 {
@@ -153,6 +154,9 @@ func FormatSuspects(suspects []Suspect) string {
 		return ""
 	}
 	lines := []string{"goroutines that matter:"}
+	if suspects[0].isThreads() {
+		lines[0] = "threads that matter:"
+	}
 	for _, s := range suspects[:min(len(suspects), mostSuspects)] {
 		lines = append(lines, "  "+s.headline())
 		frames := s.Stack.Own()

@@ -58,6 +58,7 @@ type watchedNode struct {
 	activity []unwind.Activity // by slot of the list
 	since    []Moment          // likewise
 	program  Program           // has goroutines only after an exit
+	threads  *watchedThreads
 }
 
 // Attach gives the watcher its world, before the first step.
@@ -79,6 +80,9 @@ func (w *Watcher) Step(s *sim.Step) {
 	if int(s.Node) < len(w.nodes) && w.nodes[s.Node] != nil {
 		if n := w.nodes[s.Node]; !n.runs || s.Kind == sim.KindCrash {
 			n.program.Ended = true
+		}
+		if s.Kind == sim.KindCrash {
+			w.keepFinalThreads(w.nodes[s.Node].threads, true)
 		}
 	}
 }
@@ -105,6 +109,8 @@ func (w *Watcher) watchNode(id sim.NodeID) {
 		w.nodes = append(w.nodes, nil)
 	}
 	n := &watchedNode{target: target, program: Program{Node: id, Name: id.String(), Ended: true}}
+	n.threads = &watchedThreads{lastRan: map[uint64]Moment{}}
+	n.threads.target, _ = target.(unwind.NativeTarget)
 	w.nodes[id] = n
 	target.SetHooks(&unwind.Hooks{
 		Output: func(c unwind.Call) {
@@ -112,6 +118,7 @@ func (w *Watcher) watchNode(id sim.NodeID) {
 				w.OnCall(Call{Call: c, Node: id, Moment: w.now()})
 			}
 		},
+		LastThreads: func(fatalSignal bool) { w.keepFinalThreads(n.threads, fatalSignal) },
 		Exit: func(e unwind.Exit) {
 			n.program = w.readProgram(n)
 			n.program.Exit, n.runs = e, false
@@ -127,7 +134,7 @@ func (w *Watcher) noteActivity(n *watchedNode) *unwind.Process {
 	}
 	now := w.now()
 	if !n.runs {
-		*n = watchedNode{target: n.target, runs: true, program: Program{Node: n.program.Node, Name: n.program.Name, Started: now}}
+		*n = watchedNode{target: n.target, threads: n.threads, runs: true, program: Program{Node: n.program.Node, Name: n.program.Name, Started: now}}
 	}
 	if n.list == 0 {
 		n.list = p.FindList()
@@ -162,9 +169,9 @@ func (w *Watcher) Programs() (list []Program) {
 		switch {
 		case n == nil:
 		case n.runs:
-			list = append(list, w.readProgram(n))
+			list = append(list, w.addThreads(w.readProgram(n), n.threads))
 		default:
-			list = append(list, n.program)
+			list = append(list, w.addThreads(n.program, n.threads))
 		}
 	}
 	return list
@@ -173,6 +180,11 @@ func (w *Watcher) Programs() (list []Program) {
 // CallStack returns the stack of the goroutine that runs on a node, or nil. It is for code that a system call has led to, such as
 // an observer's Log, and needs no Watcher.
 func CallStack(node sim.Node) unwind.Stack {
+	if target, ok := node.(unwind.NativeTarget); ok {
+		if stack := target.RunningThreadStack(); stack != nil {
+			return stack
+		}
+	}
 	if target, ok := node.(unwind.Target); ok {
 		if p, _ := target.Suspend(); p != nil {
 			return p.CallStack()

@@ -14,6 +14,10 @@ type Frame struct {
 	File     string `json:"file"`     // as -trimpath has it: "net/http/server.go", "example.com/m@v1.0.0/a.go"
 	Line     int    `json:"line"`
 	Inlined  bool   `json:"inlined,omitempty"` // into the next frame
+
+	// Only frames of native programs have these two. Their other fields are empty where the binary lacks symbols or lines.
+	Module string `json:"module,omitempty"` // the path of the executable or library
+	Offset uint64 `json:"offset,omitempty"` // in that file; the address of generated code
 }
 
 // Stack is a list of frames, innermost first.
@@ -26,12 +30,18 @@ var standardRoots = strings.Fields(`archive bufio bytes cmp compress container c
 
 // IsStandard reports whether the frame's code is in the standard library.
 func (f Frame) IsStandard() bool {
+	if f.Module != "" && !f.IsGo() {
+		return f.isNativeRuntime()
+	}
 	root, _, _ := strings.Cut(f.File, "/")
 	return slices.Contains(standardRoots, root) || f.File == "_testmain.go"
 }
 
 // Name is the function with the last element of its import path only: "http.(*conn).serve".
 func (f Frame) Name() string {
+	if f.Module != "" && !f.IsGo() {
+		return f.Function
+	}
 	dir, name := path.Split(f.Function)
 	if version, rest, _ := strings.Cut(name, "."); dir != "" && len(version) > 1 && strings.TrimRight(version, "0123456789") == "v" {
 		return path.Base(dir) + "." + rest
@@ -40,9 +50,25 @@ func (f Frame) Name() string {
 }
 
 // Position is the file's base name and the line: "server.go:41".
-func (f Frame) Position() string { return fmt.Sprintf("%s:%d", path.Base(f.File), f.Line) }
+func (f Frame) Position() string { return path.Base(f.Location()) }
 
-func (f Frame) String() string { return f.Name() + " (" + f.Position() + ")" }
+// Location is the file with the line, or else the module with the offset.
+func (f Frame) Location() string {
+	switch {
+	case f.File != "":
+		return fmt.Sprintf("%s:%d", f.File, f.Line)
+	case f.Module != "":
+		return fmt.Sprintf("%s+%#x", f.Module, f.Offset)
+	}
+	return fmt.Sprintf("%#x", f.Offset)
+}
+
+func (f Frame) String() string {
+	if f.Function == "" {
+		return f.Position()
+	}
+	return f.Name() + " (" + f.Position() + ")"
+}
 
 // isHidden reports whether Go's own tracebacks would omit the frame.
 func (f Frame) isHidden() bool {

@@ -21,6 +21,8 @@ type Process struct {
 // Goroutine is a goroutine at one moment.
 type Goroutine struct {
 	ID uint64
+	// Process is set only for a thread of a native program. Its ID is then the kernel's, and it waits in the system call State.
+	Process string
 	// State is Running, Runnable, or the runtime's reason for waiting, such as "chan send" or "sync.Mutex.Lock".
 	State string
 	// Object describes what it waits for, if that is known: a connection, a file or a channel.

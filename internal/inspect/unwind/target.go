@@ -9,12 +9,15 @@ type Target interface {
 	SetHooks(h *Hooks)
 }
 
-// Hooks are told what a program does. They must not change it. Neither may be nil.
+// Hooks are told what a program does. They must not change it. None may be nil.
 type Hooks struct {
 	// Output is called before each system call that writes, syncs, sends or changes a directory.
 	Output func(c Call)
 	// Exit is called when a process ends for any reason, including the end of the run, while its memory can still be read.
 	Exit func(e Exit)
+	// LastThreads is called while the threads of native programs can be read for the last time: before a fatal signal ends the
+	// node's program, and otherwise when its machine crashes or the run ends.
+	LastThreads func(fatalSignal bool)
 }
 
 // Call is a system call.
