@@ -105,6 +105,12 @@ func (p *Process) AdvanceClock(to time.Duration) {
 // AddChildTime counts the CPU time of a child that the process has waited for, for times and getrusage.
 func (p *Process) AddChildTime(child *Process) { p.childrenCPU += child.cpu + child.childrenCPU }
 
+// ChildTime returns the sum of AddChildTime.
+func (p *Process) ChildTime() time.Duration { return p.childrenCPU }
+
+// StackLimit returns the soft RLIMIT_STACK.
+func (p *Process) StackLimit() uint64 { return p.limits[limitOfStack].soft }
+
 // ReportUnsupported tells Config.Unsupported of a call, such as "futex(FUTEX_FD)", that fails although Linux would perform it.
 func (m *Machine) ReportUnsupported(call string) {
 	if m.config.Unsupported != nil {

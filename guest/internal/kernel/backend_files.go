@@ -116,9 +116,28 @@ func (f *MappedFile) ReadAt(b []byte, off int64) (int, error) {
 	return n, err
 }
 
+// maxSharedBytes bounds the size of a file with Pages, since mapping.clean has an entry for each page, even in a hole.
+const (
+	maxSharedBytes = 128 << 30
+	hugeSharedFile = "mmap(file larger than 128 GiB)"
+)
+
+// admitSharedSize returns why a file may not grow to a size while it is mapped.
+func (s *fileMappings) admitSharedSize(n *vfs.Node, size uint64) error {
+	if size > maxSharedBytes && slices.ContainsFunc(s.mappings, func(m *mapping) bool { return m.pages != nil && m.file.Node == n }) {
+		s.machine.ReportUnsupported(hugeSharedFile)
+		return linux.EFBIG
+	}
+	return nil
+}
+
 // Share returns the pages of the file, which are created for its first map and closed after its last. It may be called once.
 func (f *MappedFile) Share(create func() Pages) (Pages, error) {
 	maps := &f.file.fs.maps
+	if f.Size() > maxSharedBytes {
+		maps.machine.ReportUnsupported(hugeSharedFile)
+		return nil, linux.ENOMEM
+	}
 	for _, m := range maps.mappings {
 		if m.pages != nil && m.file.Node == f.file.Node {
 			m.users++

@@ -75,6 +75,9 @@ func (p *Process) admitWrite(n *vfs.Node, b []byte, off int64) ([]byte, error) {
 	case n.Seals&writeSeals != 0, n.Seals&linux.F_SEAL_GROW != 0 && int64(len(b)) > n.Size()-off:
 		return nil, linux.EPERM
 	}
+	if err := p.fs.maps.admitSharedSize(n, uint64(off)+uint64(len(b))); err != nil {
+		return nil, err
+	}
 	return b[:min(uint64(len(b)), maxSize-uint64(off))], nil
 }
 
@@ -88,7 +91,7 @@ func (p *Process) admitSize(n *vfs.Node, size int64) error {
 	case size > old && n.Seals&linux.F_SEAL_GROW != 0, size < old && n.Seals&linux.F_SEAL_SHRINK != 0:
 		return linux.EPERM
 	}
-	return nil
+	return p.fs.maps.admitSharedSize(n, uint64(size))
 }
 
 // mayStore reports whether a shared map of the file may become writable.

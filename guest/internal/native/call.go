@@ -22,7 +22,9 @@ type (
 	handlers map[uint64]handler
 )
 
-var dispatch = joinHandlers(processCalls, groupCalls, waitCalls, execCalls, mapCalls, segmentCalls, futexCalls, signalCalls, timerCalls)
+var dispatch = joinHandlers(
+	processCalls, groupCalls, waitCalls, execCalls, mapCalls, segmentCalls, semaphoreCalls, futexCalls, signalCalls, timerCalls, probeCalls,
+)
 
 func joinHandlers(tables ...handlers) (all [linux.Calls]handler) {
 	for number := range uint64(linux.Calls) {
@@ -139,9 +141,10 @@ func (t *thread) raisesSIGPIPE() bool {
 // interruptCall ends the blocked call for a signal handler.
 func (t *thread) interruptCall(action stub.SignalAction) {
 	const callInstructionBytes = 2
+	w, isWait := t.blocked.(*wait)
 	result, mayRestart := t.blocked.Interrupt()
 	t.finishCall(result)
-	if mayRestart && action.Flags&stub.Restart != 0 {
+	if mayRestart && action.Flags&stub.Restart != 0 || isWait && w.alwaysRestarted {
 		t.registers.AX = t.number
 		t.registers.IP -= callInstructionBytes
 	}
@@ -163,7 +166,9 @@ type wait struct {
 	finish handler // gives the result once ready is true or the deadline has passed; it must not block
 	cancel func()  // may be nil
 
-	uninterruptible, restartable bool
+	uninterruptible bool
+	restartable     bool // under SA_RESTART
+	alwaysRestarted bool // the caller never sees EINTR
 
 	thread   *thread
 	deadline time.Duration

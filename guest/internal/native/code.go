@@ -42,8 +42,9 @@ func newCodeFile(name string, read func() []byte) *codeFile {
 // analyze returns the analysis of a backing's file. It does not touch the simulated disk, so it cannot change a run.
 func (b *backing) analyze() *codeFile {
 	if b.hostPath == "" {
+		const maxScannedBytes = 1 << 30 // a sparse file can exceed the host's memory
 		size := b.file.Size()
-		return newCodeFile(b.name, func() []byte { return slices.Clone(b.memory.Resize(size)[:size]) })
+		return newCodeFile(b.name, func() []byte { return slices.Clone(b.memory.Resize(size)[:min(size, maxScannedBytes)]) })
 	}
 	// Errors need no handling here: the host process cannot map such a file either, and that is reported.
 	var status unix.Stat_t
@@ -82,6 +83,10 @@ func (s *space) hideHostCPU(a area) {
 	for _, address := range a.addressesOf(scan.Undecided) {
 		if page := roundDown(address); !slices.Contains(s.guarded, page) {
 			s.guarded = append(s.guarded, page)
+		}
+	}
+	for _, page := range s.guarded {
+		if a.start <= page && page < a.end { // patching has also lifted the area's earlier guards
 			s.host.Protect(page, pageSize, a.protection&notExecutable)
 		}
 	}

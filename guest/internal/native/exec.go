@@ -85,6 +85,7 @@ func (t *thread) exec(directory int32, pathAddress, argsAddress, envAddress uint
 	p.deletePOSIXTimers()
 	p.resetHandlers()
 	p.hasExecuted = true
+	p.exitSignal = unix.SIGCHLD
 	t.tid = p.pid
 	t.kernel.SetID(t.tid)
 	t.name = ""
@@ -196,12 +197,23 @@ func (p *process) openObject(directory int32, name string, flags int32) (*object
 		file.Close()
 		return &object{File: parsed}, nil
 	}
+	if limit := p.program.command.MemoryLimit; countZeroFilledBytes(parsed) > limit {
+		file.Close()
+		return nil, &execError{errno: unix.ENOMEM, text: fmt.Sprintf("%s has more static data than its %d MiB of memory", name, limit>>20)}
+	}
 	b := &backing{references: 1}
 	if err := b.adoptFile(file, false); err != nil {
 		b.release()
 		return nil, &execError{errno: unix.EIO, text: name + " cannot be read"}
 	}
 	return &object{File: parsed, backing: b}, nil
+}
+
+func countZeroFilledBytes(f *executable.File) (count uint64) {
+	for _, segment := range f.Segments {
+		count += segment.MemorySize - segment.FileSize
+	}
+	return count
 }
 
 func (im *image) close() {

@@ -3,6 +3,7 @@
 package native
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -20,6 +21,7 @@ import (
 var futexCalls = handlers{
 	unix.SYS_FUTEX:           (*thread).futex,
 	unix.SYS_SET_ROBUST_LIST: (*thread).setRobustList,
+	unix.SYS_GET_ROBUST_LIST: (*thread).getRobustList,
 }
 
 // Operations and their flags.
@@ -135,7 +137,7 @@ func (t *thread) awaitWake(w *futexWaiter, origin time.Duration) (int64, error) 
 	leave := func() { s.futexWaiters = without(s.futexWaiters, w) }
 	return t.await(deadline, wait{
 		restartable:     deadline == kernel.Never,
-		uninterruptible: w.locker != 0, // glibc takes any return for the lock
+		alwaysRestarted: w.locker != 0, // glibc takes any return for the lock
 		ready:           func() bool { return w.woken },
 		cancel:          leave,
 		finish: func(*thread) (int64, error) {
@@ -162,7 +164,7 @@ func (s *System) wakeFutex(key futexKey, limit int, bitset uint32) (woken int64)
 
 func (t *thread) requeueFutex(compares bool) (int64, error) {
 	address, wakeLimit, moveLimit, target, expected := t.args[0], t.int(2), t.int(3), t.args[4], uint32(t.args[5])
-	if wakeLimit < 0 || moveLimit < 0 {
+	if wakeLimit < 0 || moveLimit < 0 || target%4 != 0 {
 		return 0, unix.EINVAL
 	}
 	if compares && load[uint32](t, address) != expected {
@@ -242,6 +244,18 @@ func (t *thread) setRobustList() (int64, error) {
 		return 0, unix.EINVAL
 	}
 	t.robustList = address
+	return 0, nil
+}
+
+// getRobustList is how musl finds out whether robust mutexes work.
+func (t *thread) getRobustList() (int64, error) {
+	tid, headAddress, sizeAddress := t.int(0), t.args[1], t.args[2]
+	target := t.system.findThread(cmp.Or(tid, t.tid))
+	if target == nil {
+		return 0, unix.ESRCH
+	}
+	store(t, sizeAddress, unsafe.Sizeof(robustListHead{}))
+	store(t, headAddress, target.robustList)
 	return 0, nil
 }
 

@@ -32,7 +32,8 @@ func (t *thread) load(im *image) {
 	if im.main.ExecutableStack {
 		protection = allProtections
 	}
-	p.space.mapZeros(stackEnd-stackSize, stackEnd, protection, "[stack]")
+	p.space.mapZeros(stackEnd-stackSize, stackEnd, protection, stackName)
+	p.growStack()
 
 	t.registers = cpu.Registers{IP: first.base + first.Entry, SP: p.writeInitialStack(im), Flags: interruptsEnabled}
 	t.savedFloats = stub.NewFloatState()

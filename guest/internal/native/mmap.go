@@ -15,15 +15,16 @@ import (
 )
 
 var mapCalls = handlers{
-	unix.SYS_BRK:        (*thread).moveBreak,
-	unix.SYS_MMAP:       (*thread).mapMemory,
-	unix.SYS_MUNMAP:     (*thread).unmapMemory,
-	unix.SYS_MREMAP:     (*thread).remapMemory,
-	unix.SYS_MPROTECT:   (*thread).protectMemory,
-	unix.SYS_MADVISE:    (*thread).adviseOnMemory,
-	unix.SYS_MSYNC:      (*thread).syncMemory,
-	unix.SYS_MINCORE:    (*thread).findResidentPages,
-	unix.SYS_PKEY_ALLOC: failWith(unix.ENOSPC), // the CPU has no protection keys
+	unix.SYS_BRK:       (*thread).moveBreak,
+	unix.SYS_MMAP:      (*thread).mapMemory,
+	unix.SYS_MUNMAP:    (*thread).unmapMemory,
+	unix.SYS_MREMAP:    (*thread).remapMemory,
+	unix.SYS_MPROTECT:  (*thread).protectMemory,
+	unix.SYS_MADVISE:   (*thread).adviseOnMemory,
+	unix.SYS_MSYNC:     (*thread).syncMemory,
+	unix.SYS_MINCORE:   (*thread).findResidentPages,
+	unix.SYS_SETRLIMIT: (*thread).setLimit,
+	unix.SYS_PRLIMIT64: (*thread).setLimit,
 }
 
 // reserve fails if replacing the ranges of some areas by them would exceed a limit.
@@ -44,6 +45,25 @@ func (p *process) reserve(areas ...area) error {
 		return unix.ENOMEM
 	}
 	return nil
+}
+
+func (t *thread) setLimit() (int64, error) {
+	result, err := t.callKernel()
+	t.process.growStack()
+	return result, err
+}
+
+// growStack extends the main thread's stack to RLIMIT_STACK. The host does not grow it on demand.
+func (p *process) growStack() {
+	const maxStackSize = 120 << 20 // leaves a gap above mapsEnd
+	start := stackEnd - roundDown(min(p.kernel.StackLimit(), maxStackSize))
+	stack := p.space.areaAt(stackEnd - stackSize)
+	if stack == nil || stack.backing.name != stackName || start >= stack.start {
+		return
+	}
+	if length := stack.start - start; p.space.isFree(start, length) {
+		p.space.mapArea(area{start: start, end: stack.start, offset: stack.offset - length, attributes: stack.attributes})
+	}
 }
 
 // moveBreak reports a failure by returning the old break.
@@ -189,10 +209,20 @@ func (t *thread) unmapMemory() (int64, error) {
 	if err != nil || start == end {
 		return 0, unix.EINVAL
 	}
+	s := t.process.space
+	if s.lacksAreaForHole(start, end) {
+		return 0, unix.ENOMEM
+	}
 	if end > stub.LowestAddress {
-		t.process.space.unmap(max(start, stub.LowestAddress), end)
+		s.unmap(max(start, stub.LowestAddress), end)
 	}
 	return 0, nil
+}
+
+// lacksAreaForHole reports whether unmapping a range would split an area beyond maxAreas.
+func (s *space) lacksAreaForHole(start, end uint64) bool {
+	a := s.areaAt(start)
+	return len(s.areas) >= maxAreas && a != nil && a.start < start && end < a.end
 }
 
 func (t *thread) remapMemory() (int64, error) {
@@ -211,6 +241,8 @@ func (t *thread) remapMemory() (int64, error) {
 		return t.unsupported("old size 0", unix.EINVAL)
 	case !s.permits(start, end-start, unix.PROT_NONE):
 		return 0, unix.EFAULT
+	case len(s.areas) >= maxAreas:
+		return 0, unix.ENOMEM
 	}
 	if start+length < end {
 		s.unmap(start+length, end)
@@ -348,9 +380,13 @@ func (t *thread) syncMemory() (int64, error) {
 
 // findResidentPages calls every page resident: the truth depends on the host.
 func (t *thread) findResidentPages() (int64, error) {
+	const maxPages = (128 << 30) / pageSize // each takes a byte of seedbed's memory
 	pages, result := roundUp(t.args[1])/pageSize, t.args[2]
 	if _, err := t.mappedAreas(); err != nil {
 		return 0, err
+	}
+	if pages > maxPages {
+		return 0, unix.EAGAIN
 	}
 	s := t.process.space
 	if !s.permits(result, pages, unix.PROT_WRITE) || !s.host.Write(result, bytes.Repeat([]byte{1}, int(pages))) {

@@ -54,14 +54,7 @@ var processCalls = handlers{
 		t.clearedTID = t.args[0]
 		return int64(t.tid), nil
 	},
-
-	// Container runtimes or older kernels refuse these too, so programs only probe them, and they are not reported as unsupported.
-	unix.SYS_CLONE3:        failWith(unix.ENOSYS),
-	unix.SYS_RSEQ:          failWith(unix.ENOSYS),
-	unix.SYS_GET_MEMPOLICY: failWith(unix.ENOSYS),
 }
-
-func failWith(errno unix.Errno) handler { return func(*thread) (int64, error) { return 0, errno } }
 
 func (p *process) parentPID() int {
 	if p.parent == nil {
@@ -95,6 +88,7 @@ func (t *thread) clone(flags uint32, stack uint64) (int64, error) {
 	var child *thread
 	if has(unix.CLONE_THREAD) {
 		child = t.process.addThread(t.system.machine.AllocateID())
+		child.name = t.name
 	} else {
 		forked := t.process.fork(flags)
 		child = forked.addThread(forked.pid)
@@ -187,6 +181,7 @@ func (p *process) exit(status unix.WaitStatus) {
 		p.threads[0].end()
 	}
 	p.leaveSpace()
+	p.undoSemaphores()
 	p.kernel.Close()
 	p.system.timers = slices.DeleteFunc(p.system.timers, func(t *timer) bool { return t.process == p })
 	p.orphanChildren()
@@ -259,10 +254,8 @@ func (t *thread) controlProcess() (int64, error) {
 		var name [maxNameBytes + 1]byte
 		copy(name[:], t.name)
 		store(t, argument, name)
-	case option == unix.PR_SET_VMA:
-		return 0, unix.EINVAL // as without CONFIG_ANON_VMA_NAME
 	default:
-		return t.callKernel()
+		return t.probeProcessOption()
 	}
 	return 0, nil
 }

@@ -49,7 +49,7 @@ func (t *thread) getSegment() (int64, error) {
 	case g != nil && size > g.status.Segsz:
 		return 0, unix.EINVAL
 	case g != nil:
-		return int64(g.id), nil
+		return int64(g.id), t.process.checkIPCAccess(&g.status.Perm, uint32(flags))
 	case key != unix.IPC_PRIVATE && flags&unix.IPC_CREAT == 0:
 		return 0, unix.ENOENT
 	case size == 0:
@@ -59,11 +59,8 @@ func (t *thread) getSegment() (int64, error) {
 	case len(s.segments) >= maxSegments:
 		return 0, unix.ENOSPC
 	}
-	s.lastSegment++
-	user := t.process.kernel.Credentials()
-	g = &segment{id: s.lastSegment, status: unix.SysvShmDesc{Segsz: size, Cpid: int32(t.process.pid), Perm: unix.SysvIpcPerm{
-		Key: key, Uid: user.EffectiveUID, Gid: user.EffectiveGID, Cuid: user.EffectiveUID, Cgid: user.EffectiveGID, Mode: uint32(flags & permissionBits),
-	}}}
+	s.lastIPCID++
+	g = &segment{id: s.lastIPCID, status: unix.SysvShmDesc{Segsz: size, Cpid: int32(t.process.pid), Perm: t.process.newIPCOwner(key, flags)}}
 	g.backing = &backing{references: 1, name: fmt.Sprintf("/SYSV%08x (deleted)", uint32(key)), memory: stub.NewShared(int64(roundUp(size)))}
 	g.backing.onFree = func() { s.segments = without(s.segments, g) }
 	s.segments = append(s.segments, g)
@@ -77,19 +74,7 @@ func (t *thread) accessSegment(permissions uint32) (*segment, error) {
 	if g == nil {
 		return nil, unix.EINVAL
 	}
-	user, owner := t.process.kernel.Credentials(), g.status.Perm
-	switch {
-	case user.EffectiveUID == 0:
-		permissions = 0
-	case user.EffectiveUID == owner.Uid:
-		permissions <<= 6
-	case user.EffectiveGID == owner.Gid || slices.Contains(user.Groups, owner.Gid):
-		permissions <<= 3
-	}
-	if owner.Mode&permissions != permissions {
-		return nil, unix.EACCES
-	}
-	return g, nil
+	return g, t.process.checkIPCAccess(&g.status.Perm, permissions)
 }
 
 func (t *thread) attachSegment() (int64, error) {
@@ -140,25 +125,24 @@ func (t *thread) detachSegment() (int64, error) {
 
 func (t *thread) controlSegment() (int64, error) {
 	command, buffer := t.int(1), t.args[2]
-	if command != unix.IPC_STAT && command != unix.IPC_RMID {
+	if command != unix.IPC_STAT && command != unix.IPC_SET && command != unix.IPC_RMID {
 		return t.unsupported(fmt.Sprint("command ", command), unix.EINVAL)
 	}
-	g, err := t.accessSegment(unix.S_IROTH)
+	g, err := t.accessSegment(0)
 	if err != nil {
 		return 0, err
 	}
-	if command == unix.IPC_STAT {
-		g.status.Nattch = uint64(g.backing.references)
-		if !g.isRemoved() {
-			g.status.Nattch--
-		}
-		store(t, buffer, g.status)
-		return 0, nil
+	if command != unix.IPC_STAT {
+		return 0, t.changeIPCObject(&g.status.Perm, command, buffer, g.remove)
 	}
-	if user := t.process.kernel.Credentials().EffectiveUID; user != 0 && user != g.status.Perm.Uid {
-		return 0, unix.EPERM
+	if err := t.process.checkIPCAccess(&g.status.Perm, unix.S_IROTH); err != nil {
+		return 0, err
 	}
-	g.remove()
+	g.status.Nattch = uint64(g.backing.references)
+	if !g.isRemoved() {
+		g.status.Nattch--
+	}
+	store(t, buffer, g.status)
 	return 0, nil
 }
 
@@ -171,4 +155,47 @@ func (g *segment) remove() {
 		g.status.Perm.Key = unix.IPC_PRIVATE
 		g.backing.release()
 	}
+}
+
+// The rest is common to segments and semaphores.
+
+func (p *process) newIPCOwner(key int32, flags int) unix.SysvIpcPerm {
+	user := p.kernel.Credentials()
+	return unix.SysvIpcPerm{
+		Key: key, Mode: uint32(flags & permissionBits),
+		Uid: user.EffectiveUID, Gid: user.EffectiveGID, Cuid: user.EffectiveUID, Cgid: user.EffectiveGID,
+	}
+}
+
+// checkIPCAccess fails unless the process has each permission that a mode has for anybody.
+func (p *process) checkIPCAccess(owner *unix.SysvIpcPerm, mode uint32) error {
+	const groupShift, userShift = 3, 6
+	wanted := (mode | mode>>groupShift | mode>>userShift) & unix.S_IRWXO
+	switch user := p.kernel.Credentials(); {
+	case user.EffectiveUID == 0:
+		return nil
+	case user.EffectiveUID == owner.Uid || user.EffectiveUID == owner.Cuid:
+		wanted <<= userShift
+	case user.EffectiveGID == owner.Gid || slices.Contains(user.Groups, owner.Gid):
+		wanted <<= groupShift
+	}
+	if owner.Mode&wanted != wanted {
+		return unix.EACCES
+	}
+	return nil
+}
+
+// changeIPCObject performs IPC_SET or IPC_RMID.
+func (t *thread) changeIPCObject(owner *unix.SysvIpcPerm, command int, buffer uint64, remove func()) error {
+	if user := t.process.kernel.Credentials().EffectiveUID; user != 0 && user != owner.Uid && user != owner.Cuid {
+		return unix.EPERM
+	}
+	if command == unix.IPC_RMID {
+		remove()
+		return nil
+	}
+	next := load[unix.SysvIpcPerm](t, buffer)
+	owner.Uid, owner.Gid = next.Uid, next.Gid
+	owner.Mode = owner.Mode&^permissionBits | next.Mode&permissionBits
+	return nil
 }

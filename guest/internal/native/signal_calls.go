@@ -258,6 +258,9 @@ func (s *signalSource) Read(b []byte) (n int, err error) {
 	for s.IsReadable() && len(b)-n >= len(encoded) {
 		info := reader.takeSignal((reader.pendingSignals() & s.set).first())
 		record = unix.SignalfdSiginfo{Signo: uint32(info.Signal), Code: info.Code, Pid: info.PID, Uid: info.UID}
+		if info.Code == sentByTimer {
+			record = unix.SignalfdSiginfo{Signo: record.Signo, Code: info.Code, Tid: info.PID, Overrun: info.UID}
+		}
 		if info.Code > sentByKill {
 			record.Status = int32(info.Value)
 		} else {

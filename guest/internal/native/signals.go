@@ -147,12 +147,18 @@ func (p *process) sendSignal(info stub.SignalInfo, target *thread) {
 }
 
 // nextSignal returns a signal that the thread is to receive now, or 0. A signal for the process goes to the oldest thread that does
-// not block it, since Linux prefers the main thread and programs depend on that.
+// not block it, since Linux prefers the main thread and programs depend on that. A default action is taken by the first thread
+// to run, since it ends or stops them all at once.
 func (t *thread) nextSignal() unix.Signal {
 	if own := t.pending.set &^ t.mask; own != 0 {
 		return own.first()
 	}
 	shared := t.process.pending.set &^ t.mask
+	for rest := shared &^ ignoredByDefault; rest != 0; rest &^= setOf(rest.first()) {
+		if t.process.actions[rest.first()].Handler == defaultAction {
+			return rest.first()
+		}
+	}
 	for _, older := range t.process.threads {
 		if older == t || shared == 0 {
 			break
@@ -166,10 +172,17 @@ func (t *thread) nextSignal() unix.Signal {
 func (t *thread) pendingSignals() signalSet { return t.pending.set | t.process.pending.set }
 
 func (t *thread) takeSignal(signal unix.Signal) stub.SignalInfo {
+	queue := &t.process.pending
 	if t.pending.set.has(signal) {
-		return t.pending.take(signal)
+		queue = &t.pending
 	}
-	return t.process.pending.take(signal)
+	info := queue.take(signal)
+	if info.Code == sentByTimer {
+		if tm := t.process.findTimer(int(info.PID)); tm != nil {
+			info.UID = uint32(tm.overruns)
+		}
+	}
+	return info
 }
 
 // deliverSignals acts on the signals that are due. Only a handler ends a blocked call.

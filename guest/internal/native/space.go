@@ -22,6 +22,7 @@ const (
 	mapsEnd     = 0x7ffff8000000 // mmap searches downward from here
 	stackEnd    = stub.HighestAddress
 	stackSize   = 8 << 20
+	stackName   = "[stack]"
 
 	// maxAreas stays below the default of vm.max_map_count, so that the host never has to refuse.
 	maxAreas = 60_000

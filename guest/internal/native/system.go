@@ -40,8 +40,11 @@ type System struct {
 
 	futexWaiters []*futexWaiter // oldest first
 	timers       []*timer
-	segments     []*segment // of System V
-	lastSegment  int32
+
+	// The objects of System V.
+	segments      []*segment
+	semaphoreSets []*semaphoreSet
+	lastIPCID     int32
 
 	digest uint64
 }
@@ -117,15 +120,18 @@ func (p *process) findImage(c Command) (*image, error) {
 			search = value
 		}
 	}
+	failure := fmt.Errorf("%s is not in the node's PATH (%s): install it, or give its path", c.Path, search)
 	for directory := range strings.SplitSeq(search, ":") {
 		request.path = path.Join(directory, c.Path)
 		image, err := p.openImage(request)
 		refusal, refused := errors.AsType[*execError](err)
-		if !refused || !refusal.absent {
+		if refused && refusal.errno == unix.EACCES {
+			failure = err
+		} else if !refused || !refusal.absent {
 			return image, err
 		}
 	}
-	return nil, fmt.Errorf("%s is not in the node's PATH (%s): install it, or give its path", c.Path, search)
+	return nil, failure
 }
 
 // End returns nil while the program runs. Then it is a *kernel.Exit, a *kernel.Overflow, a *LimitError, a *BusyError, or the error

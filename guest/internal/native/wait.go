@@ -111,7 +111,7 @@ func (t *thread) awaitChild(q childQuery, usageAddress uint64, report func(child
 		if child == nil {
 			return report(nil), err
 		}
-		cpuTime := child.kernel.CPUTime()
+		cpuTime := child.kernel.CPUTime() + child.kernel.ChildTime()
 		if q.options&unix.WNOWAIT == 0 {
 			child.unreported = false
 			child.reapIfZombie()
