@@ -20,6 +20,8 @@ type Options struct {
 	Files map[string]string     // that the node starts with, such as "etc/server.conf"; changes go to its disk
 	// Root has further files, below Files. It may be nil.
 	Root *Root
+	// User runs the program: a name or a UID, optionally with ":" and a group, that Program.Check accepts. Empty means root.
+	User string
 	// Aliases are further names in /etc/hosts, each with the addresses of several nodes. One such as "*.s3" is resolved by DNS.
 	Aliases map[string][]sim.NodeID
 	// Launch, if set, is called before each start with a copy of these options, whose Args, Env and Assert it may change. It returns

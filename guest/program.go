@@ -65,6 +65,9 @@ func (p *Program) Mentions(text string) bool {
 	return bytes.Contains(p.image.data, []byte(text))
 }
 
+// IsNative reports whether OpenCommand has made the program.
+func (p *Program) IsNative() bool { return p.command != "" }
+
 // Close frees what the program holds. No world may run it any more.
 func (p *Program) Close() error {
 	if p.command != "" {

@@ -33,6 +33,7 @@ type Options struct {
 	Tags    string    // build tags, with commas between them
 	Ldflags string    // flags for the linker, of which only -X has an effect
 	Tests   bool      // build the program that runs the package's tests, as "go test -c" does
+	Native  bool      // build an executable for linux/amd64, with cgo, instead of WebAssembly
 	Stderr  io.Writer // gets what the go command reports while it works, such as downloads; nil: nobody
 
 	// Counters, unless nil, instrument the program for code coverage.
@@ -43,7 +44,7 @@ type Options struct {
 
 // A Program is one that Build has made.
 type Program struct {
-	File    string        // WebAssembly
+	File    string        // WebAssembly, unless Options.Native
 	Package string        // its import path
 	Module  string        // the module of that package
 	Release string        // of Go, such as "go1.26.8"
@@ -92,8 +93,14 @@ func (p *preparation) build(ctx context.Context, file string) (_ *Program, err e
 		if p.counters != nil {
 			key = append(key, " covered"...)
 		}
+		name := filepath.Base(p.main.ImportPath)
+		if p.native {
+			key = append(key, " native"...)
+		} else {
+			name += ".wasm"
+		}
 		compile := func(file string) error { return p.compile(ctx, file) }
-		file, p.checksum, err = p.cache.updateProgram(filepath.Base(p.main.ImportPath)+".wasm", key, compile)
+		file, p.checksum, err = p.cache.updateProgram(name, key, compile)
 	} else if file, err = filepath.Abs(file); err == nil {
 		err = p.compile(ctx, file)
 	}
@@ -117,10 +124,10 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
-	command, mode := "build", []string{"-buildvcs=false"}
-	if p.tests {
-		command, mode = "test", []string{"-c", "-vet=off"}
+	if p.native {
+		return p.compileNatively(ctx, file)
 	}
+	command, mode := p.chooseCommand()
 	h, err := p.replayHistory(ctx)
 	if err != nil {
 		return err
@@ -151,6 +158,13 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 			return cmp.Or(err, p.explainFailures(failed), failure)
 		}
 	}
+}
+
+func (p *preparation) chooseCommand() (command string, flags []string) {
+	if p.tests {
+		return "test", []string{"-c", "-vet=off"}
+	}
+	return "build", []string{"-buildvcs=false"}
 }
 
 func (t *toolchain) report(said *bytes.Buffer) {
@@ -201,6 +215,7 @@ type preparation struct {
 	releaseTags, toolTags []string
 	ldflags               []string
 	tests                 bool
+	native                bool
 	counters              *codecover.Counters
 
 	packages   []*listed
@@ -223,6 +238,12 @@ func startBuild(ctx context.Context, o Options) (*toolchain, error) {
 func (t *toolchain) prepareBuild(ctx context.Context, options Options) (_ *preparation, err error) {
 	p := &preparation{toolchain: t, tags: t.goflags.chooseTags(options.Tags), tests: options.Tests, ports: map[string]*port{}}
 	p.counters = options.Counters
+	p.native = options.Native
+	if p.native {
+		if err := t.enableCgo(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if p.ldflags, err = t.goflags.linkerFlags(options.Ldflags); err != nil {
 		return nil, err
 	}

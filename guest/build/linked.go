@@ -2,6 +2,7 @@ package build
 
 import (
 	"bytes"
+	"debug/elf"
 	"debug/gosym"
 	"fmt"
 	"os"
@@ -12,7 +13,7 @@ import (
 
 // linkedProgram tells which source lines and strings survived the compiler's and the linker's removal of dead code.
 type linkedProgram struct {
-	data  []byte            // the program's initial memory
+	data  []byte            // the program's initial memory, or its ELF file
 	table *gosym.Table      // from which stack traces are printed
 	files map[string]string // names in the table, by import path and file name
 }
@@ -28,7 +29,10 @@ func readLinked(file string) (*linkedProgram, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &linkedProgram{data: initialMemory(module), files: map[string]string{}}
+	p := &linkedProgram{data: module, files: map[string]string{}}
+	if !bytes.HasPrefix(module, []byte(elf.ELFMAG)) {
+		p.data = initialMemory(module)
+	}
 	// A program may contain the header by itself, or embed another program; the linker puts the real table behind those.
 	for end := len(p.data); p.table == nil || p.table.LookupFunc("runtime.main") == nil; {
 		if end = bytes.LastIndex(p.data[:end], []byte(lineTableHeader)); end < 0 {

@@ -53,6 +53,9 @@ var tuningVariables = []string{"GOGC", "GOMAXPROCS", "GOMEMLIMIT"}
 
 // makeRecordKey covers all that a build depends on besides its input files. It returns nil if the build cannot be reused.
 func (t *toolchain) makeRecordKey(o Options) []byte {
+	if o.Native { // C headers and libraries are unknown inputs, so the go command decides what is up to date
+		return nil
+	}
 	key := identifyExecutable()
 	dir, err := readStamp(t.dir)
 	if key == nil || err != nil || o.Output != "" || o.Counters != nil || strings.Contains(o.Package, "...") {

@@ -82,7 +82,7 @@ func (s *sources) check(l *listed) *checkedPackage {
 	s.checked[l] = p
 	var files []*ast.File
 	needed := map[string]bool{} // names in constant expressions, among which are those of packages
-	for _, name := range l.GoFiles {
+	for _, name := range slices.Concat(l.GoFiles, l.CgoFiles) {
 		f, err := parser.ParseFile(s.files, filepath.Join(l.Dir, name), nil, parser.SkipObjectResolution)
 		if err != nil {
 			continue // the go command has read it, and knows better

@@ -35,7 +35,8 @@ type toolchain struct {
 	goenv    string // the file that "go env -w" writes
 	toolDir  string
 
-	copiedWorkspace bool // gowork is in the cache
+	missingCompiler string // of C, for a native build
+	copiedWorkspace bool   // gowork is in the cache
 
 	cache *pinnedCache // must be released
 	env   []string     // what the go command gets beside the user's variables
@@ -188,7 +189,7 @@ type listed struct {
 	Imports    []string
 	GoFiles    []string
 
-	IgnoredGoFiles, EmbedFiles []string
+	CgoFiles, IgnoredGoFiles, EmbedFiles []string
 
 	TestGoFiles, XTestGoFiles []string // in the package, and beside it
 
@@ -226,7 +227,7 @@ func (t *toolchain) listDependencies(ctx context.Context, pkg string, flags []st
 
 // matchPackages returns the packages that patterns match.
 func (t *toolchain) matchPackages(ctx context.Context, patterns, flags []string) ([]*listed, error) {
-	fields := "ImportPath,Name,Dir,Standard,DepOnly,ForTest,Module,Error,Imports,GoFiles,IgnoredGoFiles,EmbedFiles,TestGoFiles,XTestGoFiles," +
+	fields := "ImportPath,Name,Dir,Standard,DepOnly,ForTest,Module,Error,Imports,GoFiles,CgoFiles,IgnoredGoFiles,EmbedFiles,TestGoFiles,XTestGoFiles," +
 		"EmbedPatterns,TestEmbedPatterns,XTestEmbedPatterns"
 	out, err := t.runGo(ctx, "list", slices.Concat(flags, []string{"-e", "-json=" + fields, "--"}, patterns)...)
 	if err != nil {

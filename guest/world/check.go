@@ -45,7 +45,7 @@ func (w *World) Check() error {
 }
 
 func (r *resolver) check() error {
-	if err := r.checkLayout(); err != nil {
+	if err := cmp.Or(r.checkLayout(), r.checkProcesses()); err != nil {
 		return err
 	}
 	if err := cmp.Or(r.checkGroups(), r.checkServices(), r.checkSettings()); err != nil {
@@ -54,7 +54,7 @@ func (r *resolver) check() error {
 	if err := r.checkOperators(); err != nil { // it needs valid groups
 		return err
 	}
-	if r.Workload.Program == "" && len(r.Workload.Args)+len(r.Workload.Env) > 0 {
+	if !r.Workload.hasProgram() && (len(r.Workload.Args)+len(r.Workload.Env) > 0 || !r.Workload.isEmpty()) {
 		return r.ErrorAt("workload.program", "missing; for example: program: ./workload")
 	}
 	return cmp.Or(r.CheckChoice("restart", r.Restart, restarts), r.CheckChoice("filesystem", r.Filesystem, filesystems),
@@ -252,15 +252,15 @@ func (r *resolver) checkGroups() error {
 
 func (r *resolver) checkGroup(g *group) error {
 	tolerated, notNumber := strconv.Atoi(string(g.Tolerates))
-	needsProgram := len(g.Nodes) == 0 || g.Spares > 0 || slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Program == "" })
+	needsProgram := len(g.Nodes) == 0 || g.Spares > 0 || slices.ContainsFunc(g.Nodes, func(n Node) bool { return !n.hasProgram() })
 	switch {
-	case g.Program == "" && len(g.Versions) == 0 && needsProgram:
+	case !g.hasProgram() && len(g.Versions) == 0 && needsProgram:
 		return r.ErrorAt(g.path+"program", "missing; for example: program: ./cmd/server")
 	case len(g.Nodes) == 0 && r.Lines != nil && r.Lines[g.path+"nodes"] == 0:
 		return r.ErrorAt(g.path+"nodes", "missing; for example: nodes: %s", nodesForm().Example)
 	case len(g.Nodes) == 0 || len(g.Nodes) > mostNodes:
 		return r.ErrorAt(g.path+"nodes", "there are %d, and must be 1 to %d; for example: nodes: 3", len(g.Nodes), mostNodes)
-	case g.Memory > guest.MostMemory:
+	case g.Memory > guest.MostMemory && g.runsWebAssembly():
 		return r.ErrorAt(r.fieldOf(g, "memory"), "a program can have 1 GiB at most; for example: memory: 1GB")
 	case g.Tolerates != "" && g.Tolerates != minority && (notNumber != nil || tolerated < 0):
 		return r.ErrorAt(r.fieldOf(g, "tolerates"), "%q is neither minority nor a number of nodes; for example: tolerates: 1", g.Tolerates)
@@ -282,11 +282,13 @@ func (r *resolver) checkVersions(g *group) error {
 	for _, n := range g.nodes {
 		for _, v := range n.versions {
 			switch _, version, _ := strings.Cut(v.Module, "@"); {
+			case v.hasCommand() && v.Module+v.Revision != "":
+				return r.ErrorAt(v.path, "a command is not built, so it has no version %s; for example: {command: ./server-v2}", v.Module+v.Revision)
 			case v.Module != "" && version == "":
 				return r.ErrorAt(v.path, "%q has no version; for example: example.com/store@v1.2.0", v.Module)
 			case v.Module != "" && v.Revision != "":
 				return r.ErrorAt(v.path, "has both a module version and a revision; keep one of the two")
-			case v.Module == "" && v.Program == "":
+			case v.Module == "" && !v.hasProgram():
 				return r.ErrorAt(v.path, "names no program; add one here or for all versions, for example: program: ./cmd/server")
 			case v.Module+v.Revision != "" && executable.IsCompiled(v.Program):
 				return r.ErrorAt(v.path, "%s is compiled already, so it has no other version; name a main package", v.Program)

@@ -32,7 +32,7 @@ var declarations = map[string]string{
 
 // withoutEvidence lists the other fields, by the reason why they need no evidence of their own.
 var withoutEvidence = map[string]string{
-	`"all programs run" fails unless it takes effect`: "program module tags ldflags args env files after ready",
+	`"all programs run" fails unless it takes effect`: "program module tags ldflags args env files after ready command native root user workdir",
 	"it bounds or excuses, and claims no coverage":    "memory limits restart independent_nodes allow_panics tolerates rollback recovery",
 	"the simulation applies it, whatever programs do": "filesystem faults",
 	"a spec with it must have an operator that joins": "spares spare_args",
@@ -54,7 +54,7 @@ func assertStated(t *testing.T, subject string, list []harness.Evidence) {
 
 func TestEveryFieldStatesItsEvidence(t *testing.T) {
 	require.Empty(t, stateEvidenceOf(t, "nodes: 1"), "all evidence below must come from the field")
-	exempt := []string{"", "-"}
+	exempt := []string{"", "-", ",inline"}
 	for _, fields := range withoutEvidence {
 		exempt = append(exempt, strings.Fields(fields)...)
 	}

@@ -42,7 +42,7 @@ func worldForm() *form {
 		optional("env", "Environment variables of each node.", envForm()),
 		optional("files", "Files that each node boots with: the path on the node, and the local file with its content.",
 			mapForm("{/etc/server.conf: server.conf}", textForm("server.conf"))),
-		optional("memory", "Memory limit of each program, at most 1GB.", sizeForm()),
+		optional("memory", "Memory limit of each program, at most 1GB unless it is native.", sizeForm()),
 		optional("limits", "How much each program may store and print.", form{
 			Example: "{disk: 2GB}", Fields: []field{
 				optional("disk", "Data in files, without holes and preallocated ranges. Default: 512MB.", sizeForm()),
@@ -57,32 +57,32 @@ func worldForm() *form {
 		optional("output", "Rules for the lines that programs print.", listForm(lineForm())),
 		optional("clients", "Clients that run a workload, over HTTP or through a program.", clientsForm()),
 		optional("maelstrom", "A Maelstrom workload, in place of clients.", maelstromForm()),
-		optional("workload", "A program that makes its own requests, and exits with 0 if all responses were correct.", form{
+		optional("workload", "A program that makes its own requests, and exits with 0 if all responses were correct.", withProcess(form{
 			Example: "{program: ./workload}", Fields: []field{
 				optional("program", "A main package, as for the nodes.", textForm("./workload")),
 				optional("args", "Its arguments.", wordsForm()),
 				optional("env", "Its environment variables.", envForm()),
 				optional("history", "The model by which to check the Jepsen history that it prints, as for seedbed check.", textForm("register")),
 				optional("consistency", "The level that the history must satisfy. Default: as for seedbed check.", textForm("snapshot-isolation")),
-			}}),
+			}})),
 		optional("faults", "The faults to inject.", faultsForm()),
 		optional("recovery", "How long the cluster may take to serve clients after the last fault. Default: 1m.", durationForm("2m")),
 		optional("groups", "Groups of nodes with programs of their own, in place of nodes.", groupsForm()),
 		optional("services", "Simulated infrastructure that the programs use, by host name.", servicesForm()),
 		optional("settings", "Values drawn per seed, each from a list or a range. {NAME} is the value.", settingsForm()),
 		optional("operators", "Actions that plans perform on nodes, such as joins and snapshots.", operatorsForm()),
-	}, lifecycleFields())}
+	}, processFields(), lifecycleFields())}
 }
 
 func nodesForm() form {
 	f := integerForm("3", "a number of nodes", 1, mostNodes)
 	f.Example = "3, or {n1: {args: -first}, n2: {}}"
-	f.Values = &form{Example: "{args: -first}", Fields: []field{
+	f.Values = new(withProcess(form{Example: "{args: -first}", Fields: []field{
 		optional("args", "Arguments that follow the common ones.", wordsForm()),
 		optional("env", "Environment variables, which override the common ones.", envForm()),
 		optional("delay", "Time until the program starts for the first time.", durationForm("3s")),
 		optional("program", "A main package, in place of the common one.", textForm("./broker")),
-	}}
+	}}))
 	return f
 }
 
@@ -110,7 +110,7 @@ func panicsForm() form {
 func clientsForm() form {
 	operations := mapForm("{get: 'GET /keys/{key}'}, or with a program [get, put]", requestForm())
 	operations.Items = new(textForm("get"))
-	return form{Example: "{port: 8080, operations: {put: 'PUT /{key}', get: 'GET /{key}'}}, or {program: ./client}", Fields: []field{
+	return withProcess(form{Example: "{port: 8080, operations: {put: 'PUT /{key}', get: 'GET /{key}'}}, or {program: ./client}", Fields: []field{
 		optional("program", "A main package that calls sdk.Serve. It performs the operations in place of HTTP requests.", textForm("./client")),
 		optional("args", "Its arguments.", wordsForm()),
 		optional("env", "Its environment variables.", envForm()),
@@ -129,7 +129,7 @@ func clientsForm() form {
 		optional("refused", "Statuses which guarantee that a request had no effect.", statusesForm()),
 		optional("absent", "Statuses for a missing key or a failed comparison. Default: 404.", statusesForm()),
 		optional("timeout", "Timeout of a request. Default: 5s.", durationForm("5s")),
-	}}
+	}})
 }
 
 func requestForm() form {
@@ -194,12 +194,12 @@ func groupsForm() form {
 		optional("args", "Arguments of each node.", wordsForm()),
 		optional("env", "Environment variables, in addition to the top-level ones.", envForm()),
 		optional("files", "Files of each node, in addition to the top-level ones.", mapForm("{/etc/store.conf: store.conf}", textForm("store.conf"))),
-		optional("memory", "Memory limit of each program, at most 1GB.", sizeForm()),
+		optional("memory", "Memory limit of each program, at most 1GB unless it is native.", sizeForm()),
 		optional("independent_nodes", "The group's nodes are not expected to communicate with each other.", flagForm()),
 		optional("output", "Rules for the lines that this group prints.", listForm(lineForm())),
 		optional("faults", "The kinds of faults that affect this group, or none.", groupFaultsForm()),
 		optional("after", "Groups that must be ready before this one starts.", orList(textForm("store"))),
-	}, lifecycleFields())}
+	}, processFields(), lifecycleFields())}
 	return mapForm("{store: {program: ./cmd/store, nodes: 3}, app: {program: ./cmd/app}}", group)
 }
 
@@ -246,7 +246,7 @@ func versionForm() form {
 		optional("args", "Arguments that follow the group's.", wordsForm()),
 		optional("env", "Environment variables, which override the group's.", envForm()),
 	}
-	return f
+	return withProcess(f)
 }
 
 func settingsForm() form {

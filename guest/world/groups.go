@@ -18,7 +18,8 @@ import (
 type Group struct {
 	Name string `yaml:"-"`
 
-	Program          string            `yaml:"program"`
+	Program          string `yaml:"program"`
+	Process          `yaml:",inline"`
 	Module           string            `yaml:"module"`
 	Tags             Tags              `yaml:"tags"`
 	Ldflags          string            `yaml:"ldflags"`
@@ -96,6 +97,7 @@ type Readiness struct {
 // Version is one version of a group's program. What it leaves empty is as the group has it.
 type Version struct {
 	Program string `yaml:"program"`
+	Process `yaml:",inline"`
 	// Module is module@version. If the group's go.mod requires that module, the program is built with that version of it. Otherwise
 	// it names a published main package.
 	Module string `yaml:"module"`
@@ -104,7 +106,8 @@ type Version struct {
 	Args     Words             `yaml:"args"` // follow the group's
 	Env      map[string]string `yaml:"env"`
 
-	path string // of its field in errors
+	path     string   // of its field in errors
+	prefixes []string // of the paths from which it inherits fields, innermost first
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -127,7 +130,7 @@ func (v *Version) UnmarshalYAML(n *yaml.Node) error {
 }
 
 func (v Version) isSet() bool {
-	return v.Program+v.Module+v.Revision != "" || len(v.Args)+len(v.Env) > 0
+	return v.Program+v.Module+v.Revision != "" || len(v.Args)+len(v.Env) > 0 || !v.isEmpty()
 }
 
 // Setting lists the values of which each plan draws one. A single value such as "1..64" or "10ms..2s" is a range of integers or

@@ -91,7 +91,7 @@ func (r *resolver) resolveClients() cluster.Load {
 		Cluster: r.cluster, Servers: r.findGroup(c.Group).resolved, Workloads: selection, Count: c.Count, Rate: c.Rate, Keys: c.Keys,
 		Timeout: cmp.Or(c.Timeout, defaultRequestTimeout), Lease: c.Lease, Roaming: c.Sessions == "client",
 	}
-	if c.Program != "" {
+	if c.hasProgram() {
 		return r.resolveClientProgram(common)
 	}
 	if !c.hasKeys() {
@@ -115,10 +115,11 @@ func (r *resolver) resolveClientProgram(common load.Clients) cluster.Load {
 	if last := r.cluster.Nodes[len(r.nodes)-1]; last.Group.RunsLoad {
 		l.Command = last.Versions[0]
 	} else {
-		l.Bystander = r.addBystander(clientName, Version{Program: c.Program, path: "clients.program"})
+		l.Bystander = r.addBystander(clientName, "clients.", Version{Program: c.Program, Process: c.Process})
 		l.Command = l.Bystander.Command
 	}
-	l.Command.Args, l.Command.Env = c.Args, c.Env // even as a node it inherits none
+	l.Command.Args = slices.Concat(c.Command[min(1, len(c.Command)):], c.Args)
+	l.Command.Env = c.Env // even as a node it inherits none
 	l.Command.Verify = l.Verify
 	return l
 }
@@ -126,6 +127,7 @@ func (r *resolver) resolveClientProgram(common load.Clients) cluster.Load {
 // newClientGroup makes the client program's machine a node of the plan, so that faults can target it.
 func (r *resolver) newClientGroup() *group {
 	g := Group{Name: clientName, Program: r.Clients.Program, Nodes: Nodes{{Name: clientName}}, IndependentNodes: true, Tolerates: "0"}
+	g.Process = r.Clients.Process
 	if r.Module != "" {
 		g.Module = "." // the client is relative to the spec, with or without faults
 	}
@@ -135,7 +137,9 @@ func (r *resolver) newClientGroup() *group {
 	return &group{Group: g, path: "clients.", runsLoad: true}
 }
 
-func (r *resolver) addBystander(name string, v Version) *cluster.Bystander {
+func (r *resolver) addBystander(name, prefix string, v Version) *cluster.Bystander {
+	v.path = prefix + v.programField()
+	v.prefixes = []string{prefix}
 	g := &group{Group: Group{Tags: r.Tags, Ldflags: r.Ldflags}, runsLoad: true}
 	b := &cluster.Bystander{Name: name, Command: r.resolveCommand(g, v)}
 	r.cluster.Bystanders = append(r.cluster.Bystanders, b)
@@ -145,10 +149,10 @@ func (r *resolver) addBystander(name string, v Version) *cluster.Bystander {
 // addWorkload adds the spec's workload, if it has one.
 func (r *resolver) addWorkload() error {
 	spec := r.Workload
-	if spec.Program == "" {
+	if !spec.hasProgram() {
 		return nil
 	}
-	b := r.addBystander(workloadName, Version{Program: spec.Program, Args: spec.Args, Env: spec.Env, path: "workload.program"})
+	b := r.addBystander(workloadName, "workload.", Version{Program: spec.Program, Process: spec.Process, Args: spec.Args, Env: spec.Env})
 	b.Autonomous = true
 	b.Source.InPlace = true
 	l := load.Workload{Cluster: r.cluster, Bystander: b, MayEndEarly: r.Clients.runWorkload() || r.Clients.Body != nil}
@@ -191,7 +195,7 @@ func (l Workload) historyOptions(model *histories.Model) (histories.Options, err
 	return o, nil
 }
 
-func (c Clients) runWorkload() bool { return c.Program != "" || len(c.Operations) > 0 }
+func (c Clients) runWorkload() bool { return c.hasProgram() || len(c.Operations) > 0 }
 
 func (c Clients) hasAllFaults() bool { return slices.Equal(c.Faults, Words{"all"}) }
 

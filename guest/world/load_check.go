@@ -30,7 +30,7 @@ func (r *resolver) checkClients() error {
 	if err := cmp.Or(r.CheckChoice("clients.sessions", c.Sessions, sessionScopes), r.checkServerGroup()); err != nil {
 		return err
 	}
-	if c.Program != "" {
+	if c.hasProgram() {
 		return r.checkClientProgram()
 	}
 	return r.checkHTTPClients(selection)
@@ -89,7 +89,7 @@ func (r *resolver) checkClientProgram() error {
 func (r *resolver) checkHTTPClients(selection workload.Selection) error {
 	c := r.Clients
 	switch {
-	case len(c.Args)+len(c.Env)+len(c.Faults) > 0:
+	case len(c.Args)+len(c.Env)+len(c.Faults) > 0 || !c.isEmpty():
 		return r.ErrorAt("clients.program", "missing; for example: program: ./client")
 	case selection[0].Workload == workload.Log:
 		return r.ErrorAt("clients.model", "the model log needs a client program; for example: program: ./client")
@@ -217,7 +217,7 @@ func (r *resolver) checkPrintedHistory() error {
 		return r.ErrorAt("workload.consistency", "it applies to a printed history; add its model, for example: history: list-append")
 	case l.History == "":
 		return nil
-	case l.Program == "":
+	case !l.hasProgram():
 		return r.ErrorAt("workload.program", "missing; for example: program: ./workload")
 	case r.Clients.runWorkload() || r.Maelstrom.Workload != "":
 		return r.ErrorAt("workload.history", "the history would lack the writes of the other clients; remove either it or them")

@@ -109,7 +109,7 @@ func (r *resolver) checkMeans(at string, a cluster.Action) error {
 		return r.ErrorAt(at+".signal", "%q is unknown; the choices are: %s", written.Signal, strings.Join(slices.Sorted(maps.Keys(signalNumbers)), ", "))
 	case written.Signal != "" && (a.ChangesMembership() || a.To == "any"):
 		return r.ErrorAt(at+".signal", "a signal goes to the subject and has no reply, so it can have no effect and no other recipient; use a request")
-	case a.Client && r.Clients.Program == "":
+	case a.Client && !r.Clients.hasProgram():
 		return r.ErrorAt(at+".client", "there is no client program; for example: clients: {program: ./client}")
 	case a.Request == "" && (a.Body != "" || written.Port != 0 || len(a.Header)+len(a.Done)+len(written.Refused) > 0):
 		return r.ErrorAt(at, "header, body, port, done and refused belong to a request; add one, or remove them")

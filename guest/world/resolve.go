@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -81,7 +82,8 @@ func newResolver(w *World) *resolver {
 	c.Doc = r.describe()
 	c.IgnoredUpgrades = r.listIgnoredUpgrades()
 	first := r.groups[0]
-	c.Plain = len(c.Groups)+len(c.Services) == 1 && first.Name == "" && first.Tolerates == "" && !first.hasMixedPrograms() && !c.ChangesPerRun()
+	c.Plain = len(c.Groups)+len(c.Services) == 1 && first.Name == "" && first.Tolerates == "" && !first.hasMixedPrograms() && !c.ChangesPerRun() &&
+		!slices.ContainsFunc(r.listDeclarations(), declaration.isNative)
 	return r
 }
 
@@ -106,7 +108,7 @@ func (r *resolver) addGroups() {
 		}
 		r.addGroup(&group{Group: g, path: "groups." + g.Name + "."})
 	}
-	if r.Clients.Program != "" && len(r.Clients.Faults) > 0 {
+	if r.Clients.hasProgram() && len(r.Clients.Faults) > 0 {
 		r.addGroup(r.newClientGroup())
 	}
 	for _, g := range r.groups {
@@ -154,7 +156,7 @@ func (r *resolver) addNode(g *group, spec Node) sim.NodeID {
 
 // resolveCommand resolves every executable that a spec names: v has its program, arguments and variables, and g its build options.
 func (r *resolver) resolveCommand(g *group, v Version) *cluster.Command {
-	return &cluster.Command{
+	cmd := &cluster.Command{
 		Source: executable.Source{
 			Program: v.Program, ModuleDir: g.Module, Tags: g.Tags.String(), Ldflags: g.Ldflags,
 			Release: v.Module, Revision: v.Revision, Pinned: len(r.With) > 0 && !g.runsLoad,
@@ -162,28 +164,30 @@ func (r *resolver) resolveCommand(g *group, v Version) *cluster.Command {
 		Fields: executable.Fields{Program: v.path, ModuleDir: r.fieldOf(g, "module")},
 		Args:   v.Args, Env: v.Env,
 	}
+	r.applyProcess(cmd, v)
+	return cmd
 }
 
 // listVersions lists the versions of a node, oldest first. There is at least one.
 func (r *resolver) listVersions(g *group, n Node) []Version {
-	list := []Version{{path: r.fieldOf(g, "program")}}
+	list := []Version{{path: r.fieldOf(g, g.programField())}}
 	switch {
-	case n.Program != "":
-		list[0] = Version{Program: n.Program, path: g.path + "nodes." + n.Name + ".program"}
+	case n.hasProgram():
+		list[0] = Version{Program: n.Program, Process: n.Process, path: g.path + "nodes." + n.Name + "." + n.programField()}
 	case g.Upgrade.isSet():
 		list = append(list, g.Upgrade)
 		list[1].path = r.fieldOf(g, "upgrade")
 	case len(g.Versions) > 0:
 		list = slices.Clone(g.Versions)
 		for i := range list {
-			list[i].path = fmt.Sprintf("%s[%d]", r.fieldOf(g, "versions"), i)
+			list[i].path = formatItem(r.fieldOf(g, "versions"), i)
 		}
 	}
 	for i := range list {
-		list[i].Program = cmp.Or(list[i].Program, g.Program)
+		list[i] = g.completeVersion(list[i], n)
 	}
 	latest := list[len(list)-1]
-	if r.Against == "" || g.runsLoad || latest.Module != "" || executable.IsCompiled(latest.Program) {
+	if r.Against == "" || g.runsLoad || latest.hasCommand() || latest.Module != "" || executable.IsCompiled(latest.Program) {
 		return list
 	}
 	latest.Revision = ""
@@ -191,6 +195,20 @@ func (r *resolver) listVersions(g *group, n Node) []Version {
 	earlier.Revision = r.Against
 	return []Version{earlier, latest}
 }
+
+// completeVersion applies the defaults of the group, and the overrides of a node.
+func (g *group) completeVersion(v Version, n Node) Version {
+	command := v.Command
+	if !v.hasProgram() {
+		v.Program, command = g.Program, g.Command
+	}
+	v.Process = n.inherit(v.inherit(g.Process))
+	v.Command = command
+	v.prefixes = []string{g.path + "nodes." + n.Name + ".", v.path + ".", g.path, ""}
+	return v
+}
+
+func formatItem(list string, index int) string { return fmt.Sprintf("%s[%d]", list, index) }
 
 // addRules adds the output rules of a group, or those of the top level if g is nil. prefix is the path of either.
 func (r *resolver) addRules(prefix string, lines []Line, g *cluster.Group) {
@@ -234,22 +252,52 @@ func (r *resolver) addService(spec Service) error {
 func (r *resolver) readFiles() error {
 	for _, g := range r.groups {
 		g.resolved.Files = map[string]string{}
+		g.resolved.Mounts = map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(g.Files)) {
-			text, err := os.ReadFile(filepath.Join(r.Folder, g.Files[name]))
-			if err != nil {
+			if err := r.addFile(g, name); err != nil {
 				return r.ErrorAt(r.fieldOf(g, "files."+name), "%v; name a file relative to this one, for example: {/etc/server.conf: server.conf}", err)
 			}
-			g.resolved.Files[strings.TrimPrefix(name, "/")] = string(text)
 		}
 	}
 	r.cluster.UsedSettings = r.listUsedSettings()
 	return nil
 }
 
+// addFile mounts directories. For native programs it also mounts binary files, in which braces are no placeholders, and executables,
+// so that they keep their mode.
+func (r *resolver) addFile(g *group, name string) error {
+	hostPath := filepath.Join(r.Folder, g.Files[name])
+	info, err := os.Stat(hostPath)
+	if err != nil && filepath.IsAbs(g.Files[name]) {
+		hostPath = g.Files[name]
+		info, err = os.Stat(hostPath)
+	}
+	if err == nil && info.IsDir() {
+		g.resolved.Mounts[path.Join("/", name)] = hostPath
+		return nil
+	}
+	text, err := os.ReadFile(hostPath)
+	if err != nil {
+		return err
+	}
+	native := slices.ContainsFunc(g.nodes, func(n node) bool { return slices.ContainsFunc(n.versions, Version.isNative) })
+	binary := native && slices.Contains(text, 0)
+	if binary || native && info.Mode()&0o100 != 0 {
+		g.resolved.Mounts[path.Join("/", name)] = hostPath
+	}
+	if !binary {
+		g.resolved.Files[strings.TrimPrefix(name, "/")] = string(text)
+	}
+	return nil
+}
+
 func (r *resolver) applyDefaults(g *group) {
-	if g.Program == "" && g.Versions == nil {
-		g.Program = r.Program
+	if !g.hasProgram() && g.Versions == nil {
+		g.Program, g.Command = r.Program, r.Command
 		r.inheritProgramFields(g)
+	}
+	if !g.runsLoad {
+		g.Process = g.inherit(r.Process)
 	}
 	g.Module, g.Tags, g.Ldflags = cmp.Or(g.Module, r.Module), orDefault(g.Tags, r.Tags), cmp.Or(g.Ldflags, r.Ldflags)
 	g.Memory, g.Tolerates, g.Rollback = cmp.Or(g.Memory, r.Memory), cmp.Or(g.Tolerates, r.Tolerates), cmp.Or(g.Rollback, r.Rollback)
@@ -312,7 +360,14 @@ func (r *resolver) fieldOf(g *group, field string) string {
 
 // hasMixedPrograms reports whether some of the group's nodes have programs of their own.
 func (g *group) hasMixedPrograms() bool {
-	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Program != "" })
+	return slices.ContainsFunc(g.Nodes, Node.hasProgram)
+}
+
+// runsWebAssembly reports whether some version of some node is not native.
+func (g *group) runsWebAssembly() bool {
+	return slices.ContainsFunc(g.nodes, func(n node) bool {
+		return slices.ContainsFunc(n.versions, func(v Version) bool { return !v.isNative() })
+	})
 }
 
 // tolerated is the number of nodes that may stay broken.
@@ -329,7 +384,11 @@ func (g *group) tolerated() int {
 // describe is the scenario's Doc.
 func (r *resolver) describe() string {
 	parts := collect.Map(r.groups, func(g *group) string {
-		return fmt.Sprintf("%d nodes of %s", len(g.Nodes), cmp.Or(g.Program, g.Name, "several versions"))
+		program := g.Program
+		if g.hasCommand() {
+			program = g.Command[0]
+		}
+		return fmt.Sprintf("%d nodes of %s", len(g.Nodes), cmp.Or(program, g.Name, "several versions"))
 	})
 	parts = append(parts, collect.Map(r.Services, func(s Service) string { return s.Name })...)
 	return strings.Join(parts, ", ")

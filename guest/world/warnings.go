@@ -69,6 +69,9 @@ func (r *resolver) listTemplates() (list []template) {
 			addCommand(v.path, v.Args, v.Env)
 		}
 	}
+	for _, d := range r.listDeclarations() {
+		add(d.prefix+"command", d.Command)
+	}
 	addCommand("clients", r.Clients.Args, r.Clients.Env)
 	return list
 }
@@ -113,7 +116,7 @@ func (r *resolver) listIgnoredUpgrades() (fields []string) {
 	}
 	inherited := false
 	for _, g := range r.groups {
-		runsGroupProgram := slices.ContainsFunc(g.nodes, func(n node) bool { return n.Program == "" })
+		runsGroupProgram := slices.ContainsFunc(g.nodes, func(n node) bool { return !n.hasProgram() })
 		if slices.Contains(g.inherited, "versions") {
 			inherited = inherited || runsGroupProgram
 		} else if !runsGroupProgram {

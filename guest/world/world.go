@@ -20,6 +20,7 @@ type World struct {
 
 	// Program is a main package, such as ./cmd/server, or a file that seedbed build has made.
 	Program string `yaml:"program"`
+	Process `yaml:",inline"`
 	// Module is the directory of the program's go.mod, which Program is then relative to; empty means Folder.
 	Module string `yaml:"module"`
 	// Tags are those that programs are built with, such as enable_antithesis_sdk.
@@ -111,6 +112,7 @@ type Node struct {
 
 	// Program, unless empty, takes the place of the common one, and of its versions.
 	Program string `yaml:"program"`
+	Process `yaml:",inline"`
 
 	counted bool // Count chose its name, so a group or Maelstrom may rename it
 }
@@ -134,7 +136,8 @@ type Line struct {
 // Clients run a workload against the nodes, over HTTP or through a program.
 type Clients struct {
 	// Program, if set, is a main package that calls sdk.Serve. It performs the operations in place of HTTP requests.
-	Program string            `yaml:"program"`
+	Program string `yaml:"program"`
+	Process `yaml:",inline"`
 	Args    Words             `yaml:"args"`
 	Env     map[string]string `yaml:"env"`
 	// Faults are the kinds that strike the program's machine, or "all" for those of the nodes. By default none does.
@@ -203,7 +206,8 @@ type Extract struct {
 // Workload is a program that asks the cluster as its users do, over whatever protocol, from a machine that no fault strikes. It says
 // itself whether the answers were right: it ends with 0 if they were, and must end once all faults are over.
 type Workload struct {
-	Program string            `yaml:"program"` // as World.Program
+	Program string `yaml:"program"` // as World.Program
+	Process `yaml:",inline"`
 	Args    Words             `yaml:"args"`
 	Env     map[string]string `yaml:"env"`
 	// History, if set, is the model by which the Jepsen history that the program prints is checked, as for seedbed check.

@@ -42,7 +42,7 @@ func (h Hit) Where() string {
 // Listen has a node report its program's assertions, if it has any. In a program of tests, test names the test that the asserting
 // goroutine belongs to; it is empty if that is unknown.
 func Listen(p *guest.Program, o *guest.Options, report func(env sim.Env, test string, hit Hit)) {
-	sdk := p.Mentions(localOutput)
+	sdk := p.IsNative() || p.Mentions(localOutput) // a native program may assert in a library, a script or a child
 	if !sdk && !p.Mentions(guest.AssertFile) {
 		return
 	}

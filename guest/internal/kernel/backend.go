@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
 )
 
 // This file is the interface for a back end that has threads, signal handlers and child processes of its own.
@@ -25,6 +26,13 @@ func (m *Machine) MustYield() bool { return m.clock-m.Elapsed() > maxLead || m.O
 func (m *Machine) RunUntil(done func() bool) {
 	for !done() {
 		m.waitForEvent(Never)
+	}
+}
+
+// RunFor is RunUntil with a timeout.
+func (m *Machine) RunFor(timeout time.Duration, done func() bool) {
+	for deadline := m.Elapsed() + timeout; !done() && m.Elapsed() < deadline; {
+		m.waitForEvent(deadline)
 	}
 }
 
@@ -77,6 +85,15 @@ func (p *Process) FatalSignal() int { return p.program.fatal }
 
 // Name returns the command name, as ps shows it.
 func (p *Process) Name() string { return p.commandName() }
+
+// FindHostExecutable returns the file of the host that the process runs, or "".
+func (p *Process) FindHostExecutable() string {
+	n, err := p.fs.Lookup(p.fs.Root, p.executable, vfs.Follow)
+	if err != nil {
+		return ""
+	}
+	return n.HostPath()
+}
 
 // ReplaceImage does the kernel's part of a successful execve. The back end must have cancelled the calls of the other threads.
 func (p *Process) ReplaceImage(executable *MappedFile, name string, args, env []string) {

@@ -90,6 +90,16 @@ func (r *Root) Digest(nodePath string) (string, error) {
 	return "", fmt.Errorf("%s: %w", nodePath, fs.ErrNotExist)
 }
 
+// List returns the names in a directory of the node, in ascending order. The caller must not change them.
+func (r *Root) List(nodePath string) []string {
+	names, err := r.resolve(nodePath)
+	dir := r.find(names)
+	if err != nil || dir == nil {
+		return nil
+	}
+	return dir.Names()
+}
+
 // find returns the file at a path without symbolic links, or nil.
 func (r *Root) find(names []string) vfs.LowerFile {
 	file := r.top

@@ -139,10 +139,16 @@ func (fs *FS) providedAttributes(number uint64, mode uint32) volume.Attributes {
 	return volume.Attributes{Number: number, Mode: mode, Accessed: t, Modified: t, Changed: t, Born: t}
 }
 
-// ProvideFiles adds regular files of the host, by path.
+// ProvideFiles adds regular files of the host, by path. One that replaces a regular file of the layer keeps its permission to execute.
 func (fs *FS) ProvideFiles(files map[string]string) {
 	for _, path := range slices.Sorted(maps.Keys(files)) {
-		fs.Provide(path, linux.S_IFREG|0o644, files[path])
+		mode := uint32(linux.S_IFREG | 0o644)
+		if fs.HasLayer() {
+			if old, err := fs.Lookup(fs.Root, path, NoFollow); err == nil && old.IsRegular() {
+				mode |= old.Mode & 0o111
+			}
+		}
+		fs.Provide(path, mode, files[path])
 	}
 }
 

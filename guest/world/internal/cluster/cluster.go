@@ -60,6 +60,7 @@ type Group struct {
 
 	Memory    int64
 	Files     map[string]string // contents with placeholders, by path on the node
+	Mounts    map[string]string // files and directories of the host that appear unchanged, likewise
 	SpareArgs []string          // follow the arguments of a node that has joined
 	After     []*Group          // must be ready before this one starts
 	Ready     Readiness

@@ -1,14 +1,12 @@
 package cluster
 
 import (
-	"context"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/guest"
-	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/placeholders"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/shellwords"
@@ -22,60 +20,37 @@ type Command struct {
 	Fields executable.Fields
 	Args   []string // without argv[0]
 	Env    map[string]string
+
+	Root, User, Workdir string // as in the spec; each may be empty
+	// FindField returns the path of one of those fields, which may be inherited.
+	FindField func(name string) string
 	// Verify, if set, refuses a program that cannot play its part.
 	Verify func(p *guest.Program) error
 
-	program *program // set by Cluster.openPrograms
+	// Cluster.openPrograms sets these.
+	program *program
+	root    *guest.Root // nil for a WebAssembly program that needs none
 }
 
 // program is an opened executable.
 type program struct {
 	*executable.Program
+	inspected      bool          // SDKs and the following are set
 	listening      guest.Options // the Env and Assert by which it reports assertions
 	completesSetup bool          // it can call SetupComplete
 }
 
-func (p *program) listen(o *guest.Options) {
+// configure completes options that have the command's arguments and variables.
+func (cmd *Command) configure(o *guest.Options) {
+	p := cmd.program
+	o.Root = cmd.root
+	o.User = cmd.User
 	o.Env = slices.Concat(o.Env, p.listening.Env) // a copy, since runs share the original
 	o.Assert = p.listening.Assert
 }
 
 func listVersions(nodes []*Node) []*Command {
 	return slices.Concat(collect.Map(nodes, func(n *Node) []*Command { return n.Versions })...)
-}
-
-// openPrograms opens each distinct source of the nodes once, and then that of each bystander, last first. The scenario's digest
-// depends on this order.
-func (c *Cluster) openPrograms(ctx context.Context, builder *executable.Builder) error {
-	opened := map[executable.Source]*program{}
-	for _, v := range listVersions(c.Nodes) {
-		v.program = opened[v.Source]
-		if err := v.open(ctx, builder); err != nil {
-			return err
-		}
-		opened[v.Source] = v.program
-	}
-	for _, b := range slices.Backward(c.Bystanders) {
-		if err := b.open(ctx, builder); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (cmd *Command) open(ctx context.Context, builder *executable.Builder) error {
-	if cmd.program == nil {
-		opened, err := builder.Open(ctx, cmd.Source, cmd.Fields)
-		if err != nil {
-			return err
-		}
-		cmd.program = &program{Program: opened, completesSetup: assertions.CanCompleteSetup(opened.Code)}
-		emitAssertions(opened.Code, &cmd.program.listening)
-	}
-	if cmd.Verify == nil {
-		return nil
-	}
-	return cmd.Verify(cmd.program.Code)
 }
 
 // launch is what the command line and the files of one start depend on.
@@ -100,6 +75,10 @@ func (c *Cluster) NodeOptions() []guest.Options {
 		o.Args, o.Env = c.expandLaunch(launch{id: n.ID})
 		return o
 	})
+}
+
+func (c *Cluster) bystanderOptions(b *Bystander) guest.Options {
+	return guest.Options{Name: b.Name, Hosts: c.hosts(), Aliases: c.aliases(), Memory: c.Machine.Memory, Limits: c.Machine.Limits}
 }
 
 func (c *Cluster) expandFiles(l launch) map[string]string {
@@ -127,6 +106,9 @@ func (c *Cluster) ExpandCommand(cmd *Command, expand func(text string) string) (
 		maps.Copy(variables, s.Env)
 	}
 	maps.Copy(variables, cmd.Env)
+	if cmd.Workdir != "" {
+		variables["PWD"] = cmd.Workdir
+	}
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		env = append(env, name+"="+expand(variables[name]))
 	}

@@ -118,16 +118,16 @@ func (ro *roster) supervise(n *nodeState, o *guest.Options) {
 		if n.held || ro.findAwaitedGroup(n.Group) != nil {
 			return nil
 		}
-		p := n.Versions[n.version].program
+		cmd := n.Versions[n.version]
 		o.Args, o.Env = ro.cluster.expandLaunch(n.launch)
-		p.listen(o)
+		cmd.configure(o)
 		n.command, n.started = ro.cluster.FormatCommandLine(o.Args), n.version
 		n.starts++
 		ro.countVersionStart(n)
 		if n.Group.Ready == (Readiness{}) {
 			ro.markReady(n)
 		}
-		return p.Code
+		return cmd.program.Code
 	}
 }
 

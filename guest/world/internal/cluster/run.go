@@ -90,7 +90,7 @@ func (r *Run) build(nodes []guest.Options) {
 }
 
 func (r *Run) addNode(n *nodeState, o guest.Options, drivers []Driver) {
-	n.Versions[0].program.listen(&o)
+	n.Versions[0].configure(&o)
 	o.Contact = func(peer sim.NodeID) { r.CountContact(n.ID, peer) }
 	o.Preemption = preemptNode(r.Run, n.Node)
 	o.AssertOpened = countHeardSDKs(r.Run, n.Versions...)
@@ -119,11 +119,10 @@ func (r *Run) addNode(n *nodeState, o guest.Options, drivers []Driver) {
 func (r *Run) StartBystander(b *Bystander, configure func(id sim.NodeID, o *guest.Options)) sim.NodeID {
 	c := r.cluster
 	expectAssertions(r.Run, b.program.Assertions)
-	o := guest.Options{
-		Name: b.Name, Hosts: c.hosts(), Aliases: c.aliases(), Memory: c.Machine.Memory, Limits: c.Machine.Limits,
-		AssertOpened: countHeardSDKs(r.Run, b.Command), Line: r.HandleOutputLine,
-	}
-	b.program.listen(&o)
+	o := c.bystanderOptions(b)
+	o.AssertOpened = countHeardSDKs(r.Run, b.Command)
+	o.Line = r.HandleOutputLine
+	b.configure(&o)
 	if b.Autonomous {
 		o.Preemption = preemptexec.NewNode(newPreemptionConfig(r.Run, b.Name)) // without holds, which are faults
 	}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
-	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
+	"github.com/seedbed-sim/seedbed/guest/internal/native"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/checkout"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
 	"github.com/seedbed-sim/seedbed/internal/contract/provenance"
@@ -30,6 +30,8 @@ type Source struct {
 	Program       string // a main package, or a file that seedbed build has made; may be empty with a Release
 	ModuleDir     string // has the go.mod that Program is relative to; empty means Builder.Dir
 	Tags, Ldflags string
+	Native        bool   // it is no WebAssembly
+	Command       string // an executable on the node, in place of Program
 
 	// At most one of these takes the place of the working tree.
 	Release  string // MODULE@VERSION, of a dependency or of a published main package
@@ -42,6 +44,9 @@ type Source struct {
 
 // Name is the program's argv[0].
 func (s Source) Name() string {
+	if s.Command != "" {
+		return s.Command
+	}
 	return strings.TrimSuffix(filepath.Base(cmp.Or(s.Program, s.modulePath())), ".wasm")
 }
 
@@ -58,8 +63,9 @@ type Program struct {
 	Code                  *guest.Program
 	Assertions, Tripwires []build.Assertion // known only if it was built from source
 	Field                 string            // of the spec that names it first
-	SDKs                  int               // see assertions.CountSDKs
-	Checksum              uint32            // of its file
+	SDKs                  int               // see assertions.CountSDKs; the cluster sets it
+	Checksum              uint32            // of its file, or of the name of a command
+	Mounts                map[string]string // the host's files that its node needs, by their path there
 }
 
 // Builder opens the executables of one spec, and records what they were made from.
@@ -74,25 +80,43 @@ type Builder struct {
 	Digest     hash.Hash
 	Provenance []provenance.Program
 
-	opened map[programKey]*Program // nodes, workload and clients are often one program
+	opened    map[programKey]*Program // nodes, workload and clients are often one program
+	installed map[string]string       // the packages of native programs, by their path on nodes
+	roots     map[string]*guest.Root
 }
 
 // programKey has the build options that distinguish the programs of a spec.
 type programKey struct {
 	dir, pkg, tags, ldflags string
-	covered                 bool
+	covered, native         bool
 }
 
 // NewBuilder returns a builder for the spec in a directory.
 func NewBuilder(origin yamlform.Origin, dir string, progress io.Writer) *Builder {
 	b := &Builder{Origin: origin, Dir: dir, Progress: progress, Digest: sha256.New(), opened: map[programKey]*Program{}}
+	b.installed = map[string]string{}
+	b.roots = map[string]*guest.Root{}
 	_, _ = b.digestFile(origin.File) // a spec without a file is part of the binary
 	return b
 }
 
 // Open checks out and compiles a source, as far as it needs that, and loads the result.
 func (b *Builder) Open(ctx context.Context, s Source, at Fields) (*Program, error) {
-	o := build.Options{Dir: b.Dir, Package: s.Program, Tags: s.Tags, Ldflags: s.Ldflags, Stderr: b.Progress}
+	switch {
+	case s.Command != "":
+		return b.openCommand(s.Command, at.Program)
+	case s.Native && IsCompiled(s.Program):
+		return nil, b.ErrorAt(at.Program, "%s is WebAssembly; name a main package, or set native: false", s.Program)
+	case s.Native:
+		if err := native.CheckHost(); err != nil {
+			return nil, b.ErrorAt(at.Program, "%v", err)
+		}
+	}
+	return b.buildSource(ctx, s, at)
+}
+
+func (b *Builder) buildSource(ctx context.Context, s Source, at Fields) (*Program, error) {
+	o := build.Options{Dir: b.Dir, Package: s.Program, Tags: s.Tags, Ldflags: s.Ldflags, Native: s.Native, Stderr: b.Progress}
 	if s.ModuleDir != "" {
 		o.Dir = joinPath(b.Dir, s.ModuleDir)
 		if _, err := os.Stat(filepath.Join(o.Dir, "go.mod")); err != nil {
@@ -113,7 +137,9 @@ func (b *Builder) Open(ctx context.Context, s Source, at Fields) (*Program, erro
 	case s.Revision != "":
 		tree, err = checkout.Revision(ctx, o.Dir, s.Revision)
 	case s.Release == "":
-		o.Counters = b.Counters // go tool cover would not find the source of other versions
+		if !s.Native {
+			o.Counters = b.Counters // go tool cover would not find the source of other versions
+		}
 		return b.buildProgram(ctx, at.Program, o)
 	case checkout.Requires(ctx, o.Dir, s.modulePath()):
 		o.Package = cmp.Or(o.Package, s.modulePath())
@@ -139,36 +165,39 @@ func (b *Builder) buildProgram(ctx context.Context, field string, o build.Option
 	if err := b.checkProgramPath(field, o.Dir, o.Package); err != nil {
 		return nil, err
 	}
-	var known, tripwires []build.Assertion
-	file := joinPath(o.Dir, o.Package)
+	built := &build.Program{File: joinPath(o.Dir, o.Package)}
 	if !IsCompiled(o.Package) {
-		built, err := build.Build(ctx, o)
+		var err error
+		built, err = build.Build(ctx, o)
 		if err != nil {
 			return nil, err
 		}
-		file, known = built.File, built.Assertions
-		tripwires = built.Tripwires
 		b.noteProgram(built)
 	}
-	checksum, err := b.digestFile(file)
+	checksum, err := b.digestFile(built.File)
 	if err != nil {
 		return nil, err
 	}
-	key := programKey{o.Dir, o.Package, o.Tags, o.Ldflags, o.Counters != nil}
+	key := programKey{o.Dir, o.Package, o.Tags, o.Ldflags, o.Counters != nil, o.Native}
 	if program := b.opened[key]; program != nil {
 		return program, nil
 	}
-	opened, err := guest.Open(file, CacheDir())
+	program := &Program{Field: field}
+	if o.Native {
+		program, err = b.installProgram(built, field)
+	} else {
+		program.Code, err = guest.Open(built.File, CacheDir())
+	}
 	if err != nil {
 		return nil, err
 	}
 	if o.Counters != nil {
-		opened.Cover(o.Counters)
+		program.Code.Cover(o.Counters)
 	}
-	b.opened[key] = &Program{
-		Code: opened, Assertions: known, Tripwires: tripwires, Checksum: checksum, Field: field, SDKs: assertions.CountSDKs(opened),
-	}
-	return b.opened[key], nil
+	program.Assertions, program.Tripwires = built.Assertions, built.Tripwires
+	program.Checksum = checksum
+	b.opened[key] = program
+	return program, nil
 }
 
 // digestFile adds a file to the digest, and returns a checksum of the file alone.

@@ -35,8 +35,8 @@ const clientConnects = "the client program reaches a node"
 
 // Verify is the cluster.Command.Verify of the program.
 func (l *Program) Verify(p *guest.Program) error {
-	if !p.Mentions(responseKey) {
-		return l.Cluster.ErrorAt("clients.program", "%s does not call Serve of github.com/seedbed-sim/seedbed/sdk; "+
+	if l.Command.Source.Command == "" && !p.Mentions(responseKey) { // a command may wrap the program that does
+		return l.Cluster.ErrorAt(l.Command.Fields.Program, "%s does not call Serve of github.com/seedbed-sim/seedbed/sdk; "+
 			"a program that checks its own results belongs under workload", l.Command.Source.Program)
 	}
 	return nil
@@ -47,7 +47,7 @@ func (l *Program) Describe(s *harness.Scenario) {
 	l.Clients.Describe(s)
 	s.Evidence = append(s.Evidence, harness.Evidence{
 		Point: clientConnects, Summary: "the client never reached a node",
-		Detail: l.Cluster.DescribeField("clients.program") + ": the program never connected to a node, so it tested nothing; it should ask op.Node",
+		Detail: l.Cluster.DescribeField(l.Command.Fields.Program) + ": the program never connected to a node, so it tested nothing; it should ask op.Node",
 	})
 }
 
@@ -155,7 +155,7 @@ func (m *clientMachine) attempt(p *sim.Proc, node sim.NodeID, r *workload.Reques
 		case "fail", "aborted":
 			return workload.Reply{Outcome: sim.Fail, Text: response.Error, Aborted: response.Outcome == "aborted"}
 		case "unsupported":
-			m.run.Abort(m.spec.Cluster.ErrorAt("clients.program", "it does not support the operation %s of %s; implement it, or list the supported ones, "+
+			m.run.Abort(m.spec.Cluster.ErrorAt(m.spec.Command.Fields.Program, "it does not support the operation %s of %s; implement it, or list the supported ones, "+
 				"for example: operations: [get, put]", r.Kind, r.Model))
 		}
 		return workload.Reply{Outcome: sim.Info, Text: cmp.Or(response.Error, response.Outcome)}

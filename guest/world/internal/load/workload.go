@@ -41,7 +41,7 @@ func (l Workload) Describe(s *harness.Scenario) {
 }
 
 func (l Workload) stateEvidence() []harness.Evidence {
-	args, _ := l.formatCommand()
+	args, _ := l.formatCommand(nil)
 	ends := checkers.Tally{Quantifier: checkers.Eventually, Name: workloadEnds}
 	properties := []string{cluster.FormatAlways(workloadIsRight), cluster.FormatAlways(historyIsValid), ends.String()}
 	list := []harness.Evidence{{
@@ -59,8 +59,11 @@ func (l Workload) stateEvidence() []harness.Evidence {
 	return list
 }
 
-// formatCommand fills in no placeholders: a workload has none.
-func (l Workload) formatCommand() (args, env []string) {
+// formatCommand gives a command the placeholders of the first node. A Go program has none, as in earlier releases.
+func (l Workload) formatCommand(settings map[string]string) (args, env []string) {
+	if l.Bystander.Source.Command != "" {
+		return l.Cluster.ExpandCommand(l.Bystander.Command, l.Cluster.Scope(1, settings).Expand)
+	}
 	return l.Cluster.ExpandCommand(l.Bystander.Command, func(text string) string { return text })
 }
 
@@ -72,7 +75,7 @@ func (l Workload) NewDriver(r *cluster.Run) cluster.Driver {
 // start adds the program's machine, and returns the wait for its exit. readLine gets its output.
 func (l Workload) start(r *cluster.Run, readLine func(env sim.Env, line string)) harness.Progress {
 	b := startBystander(r, l.Bystander, func(_ sim.NodeID, o *guest.Options) {
-		args, env := l.formatCommand()
+		args, env := l.formatCommand(r.Plan.Settings)
 		o.Args, o.Env = args, slices.Concat(env, o.Env)
 		o.Again = -1
 		o.Contact = r.CountLoadContacts(workloadConnects)

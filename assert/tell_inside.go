@@ -1,3 +1,5 @@
+//go:build wasip1 || seedbed
+
 package assert
 
 import (

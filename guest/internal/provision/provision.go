@@ -1,0 +1,149 @@
+// Package provision prepares a node before any run: it tries the node's commands, and runs its setup. Both happen on a scratch machine,
+// which has a fixed seed, no faults and no peers, so their results depend only on their inputs.
+package provision
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/guest/internal/native"
+	"github.com/seedbed-sim/seedbed/netsim"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+const scratchSeed = 1
+
+// RunMachine boots a scratch machine with the name and address of a node, and calls use on it, which must not wait for ever.
+func RunMachine(config kernel.Config, use func(m *kernel.Machine) error) (err error) {
+	w := sim.New(sim.Config{
+		Seed: scratchSeed, Network: netsim.New(scratchSeed, netsim.Config{}),
+		Disk: func(id sim.NodeID) sim.Storage { return disksim.New(scratchSeed, id, disksim.Config{}) },
+	})
+	defer w.Close()
+	var last sim.NodeID
+	for _, id := range config.Hosts {
+		last = max(last, id)
+	}
+	own, named := config.Hosts[config.Name]
+	if !named {
+		last++
+		own = last
+	}
+	done := false
+	for range last {
+		w.Add(func(id sim.NodeID) sim.Node {
+			return sim.Spawn(func(p *sim.Proc) {
+				if id == own {
+					err = use(kernel.Boot(p, config))
+					done = true
+				}
+				for {
+					p.Recv(sim.Forever)
+				}
+			})
+		})
+	}
+	for until := clock.Time(0); !done; until = until.Add(time.Second) {
+		w.RunUntil(until)
+		if v := w.Violation(); v != nil {
+			return fmt.Errorf("the simulation failed: %v", v)
+		}
+	}
+	return err
+}
+
+// UserError says that a machine lacks the user of a command.
+type UserError struct{ Cause error }
+
+func (e *UserError) Error() string { return e.Cause.Error() }
+
+// ExecError says that the executable of a command is missing, damaged or forbidden.
+type ExecError struct{ Cause error }
+
+func (e *ExecError) Error() string { return e.Cause.Error() }
+
+// budget bounds a command on a scratch machine.
+type budget struct {
+	time  time.Duration // virtual
+	calls int
+}
+
+// trialBudget suffices for a wrapper script and the dynamic loader.
+var trialBudget = budget{time: time.Second, calls: 1500}
+
+// await runs the machine until a program ends or has used up the budget. calls counts its system calls.
+func (b budget) await(m *kernel.Machine, program *native.Program, calls *int) {
+	m.RunFor(b.time, func() bool { return program.End() != nil || *calls > b.calls })
+}
+
+// Shells, env and dynamic loaders exit with these codes if they cannot start a program.
+const (
+	exitNotExecutable = 126
+	exitNotFound      = 127
+)
+
+var (
+	startFailure = regexp.MustCompile(`(?m)^.*(shared librar|symbol lookup error|not found|No such file|Permission denied|Exec format error).*$`)
+	// glibc exits with 1 if a library is too old.
+	versionFailure = regexp.MustCompile("(?m)^.*: version `.*' not found \\(required by .*$")
+)
+
+// TryCommand runs the beginning of a command, and fails only if it or a program that it wraps cannot be loaded. All other behaviour is
+// left to the runs. hostPath is the executable's file on the host, or "".
+func TryCommand(m *kernel.Machine, c native.Command) (hostPath string, err error) {
+	system := native.NewSystem(m)
+	defer system.Close()
+	var output outputTail
+	var calls int
+	c.Stdout, c.Stderr = &output, &output
+	c.Traced = func(native.Call) { calls++ }
+	c.ComputeTime = time.Second
+	program, err := system.Start(c)
+	if err != nil {
+		return "", &ExecError{Cause: err}
+	}
+	hostPath = program.Process().FindHostExecutable()
+	trialBudget.await(m, program, &calls)
+	exit, exited := errors.AsType[*kernel.Exit](program.End())
+	if !exited || exit.Code == 0 {
+		return hostPath, nil
+	}
+	failure := versionFailure
+	if exit.Code == exitNotExecutable || exit.Code == exitNotFound {
+		failure = startFailure
+	}
+	if line := failure.Find(output.text); line != nil {
+		return "", fmt.Errorf("%s; a node has only its root and the files that the spec names: install what is missing, or add it to files", line)
+	}
+	return hostPath, nil
+}
+
+// outputTail keeps the end of a command's output.
+type outputTail struct{ text []byte }
+
+const (
+	tailBytes = 8 << 10
+	tailLines = 20
+)
+
+func (t *outputTail) Write(b []byte) (int, error) {
+	t.text = append(t.text, b...)
+	t.text = t.text[max(len(t.text)-tailBytes, 0):]
+	return len(b), nil
+}
+
+// String returns a clause for an error.
+func (t *outputTail) String() string {
+	text := strings.TrimSpace(string(t.text))
+	if text == "" {
+		return "it printed nothing"
+	}
+	lines := strings.Split(text, "\n")
+	return "its output ends with:\n    " + strings.Join(lines[max(len(lines)-tailLines, 0):], "\n    ")
+}

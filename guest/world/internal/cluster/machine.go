@@ -1,0 +1,179 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
+	"github.com/seedbed-sim/seedbed/guest/internal/provision"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
+)
+
+// installer opens the programs of a cluster, gives them their files, and checks that they can start.
+type installer struct {
+	*Cluster
+	builder *executable.Builder
+	opened  map[executable.Source]*program
+	checked map[string]bool // commands that differ only in their placeholders are tried once
+}
+
+// machine is a node or a bystander, as far as it is the same in all runs.
+type machine struct {
+	options guest.Options
+	mounts  map[string]string        // see Group.Mounts
+	expand  func(text string) string // fills in placeholders, with the default settings
+}
+
+// openPrograms opens each distinct source of the nodes once, and then that of each bystander, last first. The scenario's digest
+// depends on this order.
+func (c *Cluster) openPrograms(ctx context.Context, builder *executable.Builder) error {
+	in := installer{Cluster: c, builder: builder, opened: map[executable.Source]*program{}, checked: map[string]bool{}}
+	for i, o := range c.NodeOptions() {
+		n := c.Nodes[i]
+		m := &machine{options: o, mounts: n.Group.Mounts, expand: c.Scope(n.ID, nil).Expand}
+		for _, v := range n.Versions {
+			if err := in.installCommand(ctx, m, v); err != nil {
+				return err
+			}
+		}
+	}
+	for _, b := range slices.Backward(c.Bystanders) {
+		clear(in.opened)
+		m := &machine{options: c.bystanderOptions(b), expand: c.Scope(1, nil).Expand}
+		if err := in.installCommand(ctx, m, b.Command); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (in *installer) installCommand(ctx context.Context, m *machine, cmd *Command) error {
+	mounts := map[string]string{}
+	maps.Copy(mounts, m.mounts)
+	if err := in.openProgram(ctx, m, cmd, mounts); err != nil {
+		return err
+	}
+	if cmd.Source.Native || cmd.Root+cmd.User != "" || len(mounts) > 0 {
+		root, err := in.builder.OpenRoot(cmd.Root, mounts)
+		if err != nil {
+			return in.ErrorAt(cmd.FindField("root"), "%v", err)
+		}
+		cmd.root = root
+	}
+	return in.checkCommand(m, cmd)
+}
+
+// openProgram adds the host's files that a command needs to mounts.
+func (in *installer) openProgram(ctx context.Context, m *machine, cmd *Command, mounts map[string]string) error {
+	cmd.Source.Command = m.expand(cmd.Source.Command)
+	cmd.Workdir = m.expand(cmd.Workdir)
+	if in.opened[cmd.Source] == nil {
+		opened, err := in.builder.Open(ctx, cmd.Source, cmd.Fields)
+		if err != nil {
+			return err
+		}
+		in.opened[cmd.Source] = &program{Program: opened}
+	}
+	cmd.program = in.opened[cmd.Source]
+	maps.Copy(mounts, cmd.program.Mounts)
+	if cmd.Source.Command != "" {
+		args, _ := in.ExpandCommand(cmd, m.expand)
+		in.mountNamedFiles(args, cmd.Workdir, mounts)
+	}
+	return nil
+}
+
+// mountNamedFiles makes the files beside the spec that a command line names appear at the same paths, seen from the working directory.
+// Those are paths that begin with ./ or ../, also inside a word, and the first operand if it is a file, as in "python3 server.py".
+func (in *installer) mountNamedFiles(args []string, workdir string, mounts map[string]string) {
+	mount := func(name string, mayBeDirectory bool) {
+		hostPath := in.builder.HostPath(name)
+		info, err := os.Stat(hostPath)
+		isAncestor := strings.Trim(path.Clean(name), "./") == ""
+		if err == nil && !path.IsAbs(name) && !isAncestor && (info.Mode().IsRegular() || info.IsDir() && mayBeDirectory) {
+			mounts[path.Join("/", workdir, name)] = hostPath
+		}
+	}
+	if strings.Contains(args[0], "/") {
+		mount(args[0], false)
+	}
+	if i := slices.IndexFunc(args[1:], func(word string) bool { return !strings.HasPrefix(word, "-") }); i >= 0 {
+		mount(args[1+i], false)
+	}
+	isSeparator := func(c rune) bool { return strings.ContainsRune(" \t\n=:,;&|<>()'\"*", c) }
+	for _, word := range args {
+		for _, name := range append(strings.FieldsFunc(word, isSeparator), word) {
+			if strings.HasPrefix(name, "./") || strings.HasPrefix(name, "../") {
+				mount(name, true)
+			}
+		}
+	}
+}
+
+// describeStart returns the options with which a machine starts a command.
+func (in *installer) describeStart(m *machine, cmd *Command) guest.Options {
+	o := m.options
+	o.Args, o.Env = in.ExpandCommand(cmd, m.expand)
+	o.Root = cmd.root
+	o.User = cmd.User
+	return o
+}
+
+// checkCommand also inspects the program, since the executable of a command is known only once a machine has found it.
+func (in *installer) checkCommand(m *machine, cmd *Command) error {
+	p := cmd.program
+	key := fmt.Sprintf("%p %p %q %q %q", p, cmd.root, cmd.User, cmd.Args, cmd.Env)
+	if !in.checked[key] {
+		in.checked[key] = true
+		if err := p.Code.Check(in.describeStart(m, cmd)); err != nil {
+			return in.explainRefusal(cmd, cmd.Fields.Program, cmd.Source.Command, err)
+		}
+	}
+	if !p.inspected {
+		p.inspected = true
+		p.SDKs = assertions.CountSDKs(p.Code)
+		p.completesSetup = assertions.CanCompleteSetup(p.Code)
+		emitAssertions(p.Code, &p.listening)
+	}
+	if cmd.Verify == nil {
+		return nil
+	}
+	return cmd.Verify(p.Code)
+}
+
+// explainRefusal places the failure of the executable of this name in the spec, and adds what only the host can tell.
+func (in *installer) explainRefusal(cmd *Command, field, name string, err error) error {
+	if _, unknown := errors.AsType[*provision.UserError](err); unknown {
+		return in.ErrorAt(cmd.FindField("user"), "%v", err)
+	}
+	if _, refused := errors.AsType[*provision.ExecError](err); !refused || name == "" {
+		return in.ErrorAt(field, "%v", err)
+	}
+	hostPath := in.builder.HostPath(name)
+	info, missing := os.Stat(hostPath)
+	hint := ""
+	switch isPath := strings.Contains(name, "/"); {
+	case path.IsAbs(name):
+		if missing == nil && cmd.Root == "" {
+			hint = "; a node sees only the host's system directories, so name other files relative to this file, or add them to files"
+		}
+	case !isPath:
+		if missing == nil {
+			hint = "; the file beside this one is ./" + name
+		}
+	case missing != nil:
+		hint = "; there is no " + hostPath + " on the host: name a file relative to this one"
+	case info.IsDir():
+		hint = "; it is a directory: a Go package needs program and native: true"
+	case info.Mode()&0o100 == 0:
+		hint = "; run chmod +x " + hostPath
+	}
+	return in.ErrorAt(field, "%v%s", err, hint)
+}

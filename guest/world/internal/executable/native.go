@@ -1,0 +1,94 @@
+package executable
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/host/cache"
+)
+
+// installDirectory is where a node has the Go programs that were built natively.
+const installDirectory = "/usr/local/bin"
+
+// openCommand opens a program that its node has to find. That is not tried yet.
+func (b *Builder) openCommand(name, field string) (*Program, error) {
+	code, err := guest.OpenCommand(name)
+	if err != nil {
+		return nil, b.ErrorAt(field, "%v", err)
+	}
+	return &Program{Code: code, Field: field, Checksum: crc32.ChecksumIEEE([]byte(name))}, nil
+}
+
+// installProgram opens a Go program that was built natively. Runs read its file on demand, so they get a copy that is named by its
+// content, which no later build replaces, and that stays pinned until this process exits.
+func (b *Builder) installProgram(built *build.Program, field string) (*Program, error) {
+	content, err := os.ReadFile(built.File)
+	if err != nil {
+		return nil, err
+	}
+	// A server and its sidecar may be different packages of the same name.
+	nodePath := path.Join(installDirectory, path.Base(built.Package))
+	if other, taken := b.installed[nodePath]; taken && other != built.Package {
+		nodePath = path.Join(installDirectory, strings.ReplaceAll(built.Package, "/", "_"))
+	}
+	b.installed[nodePath] = built.Package
+	p, err := b.openCommand(nodePath, field)
+	if err != nil {
+		return nil, err
+	}
+	hostPath, err := pinExecutable(content)
+	p.Mounts = map[string]string{nodePath: hostPath}
+	return p, err
+}
+
+// pins keeps the entries of pinExecutable reachable: a collected one would lose its lock.
+var pins sync.Map
+
+func pinExecutable(content []byte) (string, error) {
+	c, err := cache.Default()
+	if err != nil {
+		return "", err
+	}
+	sum := sha256.Sum256(content)
+	directory := filepath.Join(c.Path(cache.Programs), fmt.Sprintf("%x", sum[:10]))
+	entry, err := cache.Acquire(directory)
+	if err != nil {
+		return "", err
+	}
+	if _, pinned := pins.LoadOrStore(directory, entry); pinned {
+		defer entry.Release()
+	}
+	file, err := entry.Put("executable", content)
+	if err != nil {
+		return "", err
+	}
+	return file, os.Chmod(file, 0o755)
+}
+
+// HostPath returns the file that a path in the spec names.
+func (b *Builder) HostPath(name string) string { return joinPath(b.Dir, name) }
+
+// OpenRoot is guest.OpenRoot, for a directory as the spec names it. Equal roots are shared, and so are their caches.
+func (b *Builder) OpenRoot(directory string, mounts map[string]string) (*guest.Root, error) {
+	if directory != "" {
+		directory = b.HostPath(directory)
+		if !isDirectory(directory) {
+			return nil, fmt.Errorf("%s is not a directory; name one with the node's files, relative to this file", directory)
+		}
+	}
+	key := fmt.Sprintf("%q %q", directory, mounts)
+	if root := b.roots[key]; root != nil {
+		return root, nil
+	}
+	root, err := guest.OpenRoot(directory, mounts)
+	b.roots[key] = root
+	return root, err
+}
