@@ -36,7 +36,7 @@ func (t *thread) probeForSpin() stop {
 			return noStop
 		}
 		states = append(states, state)
-		trap := t.process.space.host.Step(&t.registers)
+		trap := t.stepInstruction()
 		if trap != stub.Stepped {
 			return t.classifyTrap(trap)
 		}
@@ -80,6 +80,16 @@ func (t *thread) stepToLeastState(cycle []spinState) {
 		}
 	}
 	for range least {
-		t.process.space.host.Step(&t.registers)
+		t.stepInstruction()
 	}
+}
+
+// stepInstruction executes exactly one instruction. It skips pause itself, since QEMU does not trap behind that.
+func (t *thread) stepInstruction() stub.Trap {
+	const pause = "\xf3\x90"
+	if bytes.HasPrefix(t.fetchInstruction(), []byte(pause)) {
+		t.registers.IP += uint64(len(pause))
+		return stub.Stepped
+	}
+	return t.process.space.host.Step(&t.registers)
 }
