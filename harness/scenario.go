@@ -195,6 +195,12 @@ func (r *Registry) Find(name string) (*Scenario, error) {
 			base += "@" + names[i]
 			names = slices.Delete(names, i, i+1)
 		}
+		for _, variant := range names {
+			if overridesSetting(variant) {
+				base += "@" + variant
+			}
+		}
+		names = slices.DeleteFunc(names, overridesSetting)
 		s := r.files[base]
 		if s == nil {
 			var err error
@@ -234,7 +240,7 @@ func (r *Registry) describeChoices(name string) string {
 }
 
 // OpenFiles has names that end in .yaml or .yml, in any case, be those of files, which open makes scenarios of. If the
-// name has the variant against=REV, open gets FILE@against=REV, and likewise for with=MODULE:VERSION.
+// name has the variant against=REV, open gets FILE@against=REV, and likewise for with=MODULE:VERSION and each SETTING=VALUE.
 func (r *Registry) OpenFiles(open func(file string) (*Scenario, error)) {
 	r.open, r.files = open, map[string]*Scenario{}
 }

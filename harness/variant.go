@@ -125,6 +125,12 @@ func selectsBuild(variant string) bool {
 	return isAgainst(variant) || strings.HasPrefix(variant, "with=")
 }
 
+// overridesSetting recognises the variants NAME=VALUE that only a cluster spec can interpret.
+func overridesSetting(variant string) bool {
+	name, _, hasValue := strings.Cut(variant, "=")
+	return hasValue && amounts[name] == nil && !selectsBuild(variant)
+}
+
 // applyVariants applies all of a name's variants, in turn.
 func (s *Scenario) applyVariants(names []string) (*Scenario, error) {
 	for _, name := range names {

@@ -3,13 +3,9 @@
 package commands
 
 import (
-	"context"
 	"io"
-	"strings"
 
 	"github.com/seedbed-sim/seedbed/cli"
-	"github.com/seedbed-sim/seedbed/guest/world"
-	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/commands/cachecmd"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/studies"
@@ -35,28 +31,4 @@ func MainWith(campaign, worker RunFunc) {
 			{Name: "worker", Short: "Run seeds for a campaign.", Run: worker},
 		},
 	}.Main()
-}
-
-// OpenSpec reads a cluster spec, compiles its programs, and returns its scenario. The file's name may be followed by @against=REV
-// or @with=MODULE:VERSION.
-func OpenSpec(file string, progress io.Writer) (*harness.Scenario, error) {
-	w, err := readSpec(file)
-	if err != nil {
-		return nil, err
-	}
-	return w.Scenario(context.Background(), progress)
-}
-
-func readSpec(file string) (*world.World, error) {
-	file, revision, _ := strings.Cut(file, "@against=")
-	file, pins, pinned := strings.Cut(file, "@with=")
-	w, err := world.Read(file)
-	if err != nil {
-		return nil, err
-	}
-	if pinned {
-		w.With = strings.Split(pins, ",")
-	}
-	w.Against = strings.ReplaceAll(revision, "%40", "@")
-	return w, nil
 }

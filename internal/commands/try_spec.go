@@ -27,16 +27,16 @@ func isSpec(argument string) bool {
 func trySpec(ctx context.Context, name string, stdout, stderr io.Writer) (code int, err error) {
 	w, err := readSpec(name)
 	if errors.Is(err, fs.ErrNotExist) && !harness.IsFile(name) {
-		return 2, fmt.Errorf("%w; after the spec's name, try takes only @with= or @against=", err)
+		return 2, fmt.Errorf("%w; after the spec's name, try takes only @with=, @against= or @SETTING=", err)
 	}
 	if err != nil {
 		return 2, err
 	}
-	scenario, err := w.Scenario(ctx, stderr)
+	scenario, err := w.buildScenario(ctx, stderr)
 	if err != nil {
 		return 2, err
 	}
-	baseline := sabotage.RunBaseline(sabotage.Spec{World: w, Scenario: scenario, Watchdog: harness.ExitWatchdog(stderr)})
+	baseline := sabotage.RunBaseline(sabotage.Spec{World: w.World, Scenario: scenario, Watchdog: harness.ExitWatchdog(stderr)})
 	result := &baseline.Result
 	if result.Err != nil {
 		return 2, result.Err
