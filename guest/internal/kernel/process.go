@@ -84,6 +84,8 @@ const (
 	// firstPID is not 1, which programs take for an init process.
 	firstPID     = 100
 	defaultUmask = 0o022
+	// nativeOpenFiles is low because some programs close every descriptor up to the soft limit, with one call for each.
+	nativeOpenFiles = 1 << 14
 )
 
 // Start creates a process without a parent. Unless it is a sidecar, the previous main process must be closed.
@@ -95,6 +97,9 @@ func (m *Machine) Start(e Exec) *Process {
 	}
 	p := m.addProcess(&program{started: m.Monotonic()}, e)
 	m.current = p
+	if e.Tasks != nil {
+		p.limits[limitOfFiles].soft = nativeOpenFiles
+	}
 	if !e.Sidecar {
 		m.main = p
 		m.signalled = false

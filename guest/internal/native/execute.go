@@ -25,7 +25,7 @@ const (
 )
 
 const (
-	readingsPerTrap     = 64
+	maxReadings         = 128 // of the clock by one thread, before one of them is a system call
 	cyclesPerNanosecond = 2
 	// arithmeticFlags are cleared at a call. Linux preserves them, but CPUs differ in those that an instruction leaves undefined, and
 	// they would reach memory through R11.
@@ -38,13 +38,17 @@ func (t *thread) execute() stop {
 	m := t.system.machine
 	now := m.Monotonic()
 	clock := t.process.space.host.Clock()
-	*clock = stub.Clock{Monotonic: now, RealtimeOffset: m.Realtime() - int64(now), Readings: readingsPerTrap}
+	*clock = stub.Clock{Monotonic: now, RealtimeOffset: m.Realtime() - int64(now), Readings: t.readings}
 	reached := t.runToStop()
 	t.spun = reached == atSpin
-	t.process.kernel.AdvanceClock(min(clock.Monotonic, now+readingsPerTrap*stub.ReadingCost))
+	t.process.kernel.AdvanceClock(min(clock.Monotonic, now+maxReadings*stub.ReadingCost))
+	t.readings = min(clock.Readings, maxReadings)
 	if reached == atCall {
 		t.registers.Flags &^= arithmeticFlags
 		t.registers.R11 &^= arithmeticFlags
+		if roundDown(t.registers.IP) == stub.VDSOAddress {
+			t.readings = int64(t.system.draw(maxReadings))
+		}
 	}
 	return reached
 }

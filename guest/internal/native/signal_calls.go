@@ -31,7 +31,7 @@ var signalCalls = handlers{
 	unix.SYS_RT_TGSIGQUEUEINFO: (*thread).queueSignalForThread,
 
 	unix.SYS_RT_SIGSUSPEND: withMask(0, (*thread).pause),
-	unix.SYS_PPOLL:         withMask(3, (*thread).callKernel),
+	unix.SYS_PPOLL:         withMask(3, (*thread).pollOrInterrupt),
 	unix.SYS_EPOLL_PWAIT:   withMask(4, (*thread).callKernel),
 	unix.SYS_EPOLL_PWAIT2:  withMask(4, (*thread).callKernel),
 	unix.SYS_PSELECT6:      (*thread).selectWithMask,
@@ -91,6 +91,15 @@ func (t *thread) getPendingSignals() (int64, error) {
 // withMask makes a handler of a call that has a temporary mask in argument i, and its size in the next.
 func withMask(i int, h handler) handler {
 	return func(t *thread) (int64, error) { return t.runWithMask(t.args[i], t.args[i+1], h) }
+}
+
+// pollOrInterrupt lets ppoll admit a pending signal even with a timeout of 0.
+func (t *thread) pollOrInterrupt() (int64, error) {
+	result, err := t.callKernel()
+	if t.blocked == nil && result == 0 && t.process.actions[t.nextSignal()].Handler > ignoreAction {
+		return 0, unix.EINTR
+	}
+	return result, err
 }
 
 func (t *thread) selectWithMask() (int64, error) {

@@ -36,6 +36,10 @@ type thread struct {
 	idlePolls    int  // in a row
 	spun         bool // its latest stop was a spin; this only saves the wait for a tick
 
+	// readings is the number of clock readings that the vDSO may still answer. Other calls do not reset it, or threads would never
+	// switch at the readings between them: a goroutine that only allocates makes all its calls where Go cannot preempt it.
+	readings int64
+
 	mask signalSet
 	// savedMask is the mask to return to, while a call such as ppoll has replaced it. Otherwise it is nil.
 	savedMask   *signalSet
