@@ -25,6 +25,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/frontend/results"
@@ -184,9 +185,7 @@ func (o *options) coordinateCampaign(
 	}
 	defer leave()
 	c := &coordinator{queue: q, say: stderr, crew: map[string]*crewMember{}, began: time.Now()}
-	for _, s := range list {
-		c.goals = append(c.goals, newGoal(s, wanted))
-	}
+	c.goals = collect.Map(list, func(s *harness.Scenario) *goal { return newGoal(s, wanted) })
 	if err := c.resumeCampaign(ctx); err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // casebook is the ledger as this campaign writes it. Other campaigns may write it at the same time, so every change is
@@ -115,9 +116,7 @@ func (b *casebook) changeEntry(ctx context.Context, id string, edit func(e *Entr
 }
 
 func (b *casebook) enqueue(id string) {
-	if !slices.Contains(b.queued, id) {
-		b.queued = append(b.queued, id)
-	}
+	b.queued = collect.AppendUnique(b.queued, id)
 	select {
 	case b.wake <- struct{}{}:
 	default:

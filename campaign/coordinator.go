@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -75,12 +76,7 @@ func (g *goal) missingSeeds() seeds.Ranges {
 
 // isDone reports whether all that was asked for is done.
 func (c *coordinator) isDone() bool {
-	for _, g := range c.goals {
-		if len(g.out) > 0 || len(g.missingSeeds()) > 0 {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(c.goals, func(g *goal) bool { return len(g.out) > 0 || len(g.missingSeeds()) > 0 })
 }
 
 // runUntilDone goes on until all is done, or ctx ends. Then what was handed out last is waited for, a little.
@@ -197,12 +193,7 @@ func (g *goal) bisectCrashedJob(ran seeds.Ranges) {
 }
 
 func (c *coordinator) findGoal(scenario string) *goal {
-	for _, g := range c.goals {
-		if g.scenario.Name == scenario {
-			return g
-		}
-	}
-	return nil
+	return collect.Find(c.goals, func(g *goal) bool { return g.scenario.Name == scenario })
 }
 
 // dispatchJobs sees to it that there are jobs for all workers, and a few more.

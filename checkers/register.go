@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // registerPass goes through the history of one key once, and keeps what the key may hold by now, with those of the operations
@@ -442,9 +444,6 @@ func (p *registerPass) order() []int {
 // refuse is the result where a call fits nowhere.
 func (p *registerPass) refuse(label string, stuck int) Result {
 	slices.SortFunc(p.held, cmp.Compare)
-	var values []string
-	for _, v := range p.held {
-		values = append(values, p.values.texts[v])
-	}
+	values := collect.Map(p.held, func(v int32) string { return p.values.texts[v] })
 	return notLinearizable(label, &p.calls[stuck], onlyStates(values))
 }

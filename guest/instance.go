@@ -3,6 +3,7 @@ package guest
 import (
 	"errors"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
@@ -84,9 +85,6 @@ func (in *instance) resetState(g *process, s *snapshot) error {
 }
 
 // readGlobals are those of the globals.
-func (in *instance) readGlobals() (list []uint64) {
-	for _, global := range in.globals {
-		list = append(list, global.Get())
-	}
-	return list
+func (in *instance) readGlobals() []uint64 {
+	return collect.Map(in.globals, global.Get)
 }

@@ -24,11 +24,7 @@ func (t *Tally) News(other *Tally) (n News) {
 	for _, f := range t.Findings {
 		known[f.Signature] = true
 	}
-	for _, f := range other.Findings {
-		if !known[f.Signature] && !f.Expected {
-			n.Findings++
-		}
-	}
+	n.Findings += collect.Count(other.Findings, func(f Finding) bool { return !known[f.Signature] && !f.Expected })
 	clear(known)
 	for _, p := range t.Checks.Tallies() {
 		known[p.Name] = p.Quantifier == checkers.Sometimes && p.Held > 0
@@ -36,16 +32,10 @@ func (t *Tally) News(other *Tally) (n News) {
 	for _, c := range t.covered {
 		known["came: "+c.Name] = c.Times > 0
 	}
-	for _, p := range other.Checks.Tallies() {
-		if p.Quantifier == checkers.Sometimes && p.Held > 0 && !known[p.Name] {
-			n.Firsts++
-		}
-	}
-	for _, c := range other.covered {
-		if c.Times > 0 && !known["came: "+c.Name] {
-			n.Firsts++
-		}
-	}
+	n.Firsts += collect.Count(other.Checks.Tallies(), func(p checkers.Tally) bool {
+		return p.Quantifier == checkers.Sometimes && p.Held > 0 && !known[p.Name]
+	})
+	n.Firsts += collect.Count(other.covered, func(c Covered) bool { return c.Times > 0 && !known["came: "+c.Name] })
 	for name, d := range other.counts {
 		n.States += bits.OnesCount64(d.magnitudes() &^ collect.Entry(t.counts, name).magnitudes())
 	}

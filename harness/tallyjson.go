@@ -49,16 +49,11 @@ func (t *Tally) MarshalJSON() ([]byte, error) {
 	}
 	for _, f := range t.Findings {
 		one := findingJSON{f.Signature, f.Verdict.String(), f.Expected, f.Runs, nil}
-		for _, seed := range f.Seeds {
-			one.Seeds = append(one.Seeds, strconv.FormatUint(seed, 10))
-		}
+		one.Seeds = collect.Map(f.Seeds, func(seed uint64) string { return strconv.FormatUint(seed, 10) })
 		j.Findings = append(j.Findings, one)
 	}
 	for name, d := range t.counts {
-		values := make([][2]int64, len(d.values))
-		for i, v := range d.values {
-			values[i] = [2]int64{v.value, v.times}
-		}
+		values := collect.Map(d.values, func(v valueCount) [2]int64 { return [2]int64{v.value, v.times} })
 		j.Contents[name] = values
 	}
 	for name, seed := range t.firstSeeds {

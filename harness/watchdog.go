@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/host/cputime"
 	"github.com/seedbed-sim/seedbed/internal/host/pulse"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -188,15 +189,12 @@ var busyGoroutine = regexp.MustCompile(`\ngoroutine \d+ [^[\n]*\[(running|runnab
 var ownBubble = regexp.MustCompile(`^goroutine .*(, synctest bubble \d+)`)
 
 // countBusyGoroutines reads a dump because the counts of runtime/metrics are only approximate, and zero has to be exact.
-func countBusyGoroutines(stacks []byte) (count int) {
+func countBusyGoroutines(stacks []byte) int {
 	// A bubble's clock does not wait for the goroutines outside it, so one of those could seem busy for any number of ticks.
 	bubble := ownBubble.FindSubmatch(stacks)
-	for _, header := range busyGoroutine.FindAll(stacks, -1) {
-		if bubble == nil || bytes.Contains(header, bubble[1]) {
-			count++
-		}
-	}
-	return count
+	return collect.Count(busyGoroutine.FindAll(stacks, -1), func(header []byte) bool {
+		return bubble == nil || bytes.Contains(header, bubble[1])
+	})
 }
 
 func (w *Watch) sampleProgress() sight {

@@ -70,9 +70,7 @@ func (k *kept) cut(e *entry) {
 	}
 	if k.half == ending {
 		e.time = e.ended
-		if e.kind == "" {
-			e.kind = "ok"
-		}
+		e.kind = cmp.Or(e.kind, "ok")
 		if out := e.field("output"); out.at != 0 {
 			e.value = out
 			if out.kind() == dict {

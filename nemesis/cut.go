@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -35,10 +36,7 @@ func init() {
 }
 
 func (f Partition) String() string {
-	groups := make([]string, len(f.Groups))
-	for i, g := range f.Groups {
-		groups[i] = names(g)
-	}
+	groups := collect.Map(f.Groups, names)
 	if f.OneWay {
 		return "Partition{" + strings.Join(groups, "→") + "}"
 	}
@@ -93,12 +91,9 @@ func (f Partition) silences(core []sim.NodeID) bool {
 }
 
 func (f Partition) harms(core []sim.NodeID) (why string) {
-	inside := 0
-	for _, g := range f.Groups {
-		if slices.ContainsFunc(g, func(id sim.NodeID) bool { return among(core, id) }) {
-			inside++
-		}
-	}
+	inside := collect.Count(f.Groups, func(g []sim.NodeID) bool {
+		return slices.ContainsFunc(g, func(id sim.NodeID) bool { return among(core, id) })
+	})
 	if inside > 1 {
 		return "it splits the core"
 	}

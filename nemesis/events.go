@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -69,11 +70,7 @@ func (ev *Events) Pin(p Plan) Plan {
 func (w *waiter) pinTrigger() Trigger {
 	last := w.seen[len(w.seen)-1]
 	t := Trigger{Event: last.name, Delay: w.trigger.Delay}
-	for _, earlier := range w.seen[:len(w.seen)-1] {
-		if earlier == last {
-			t.Skip++
-		}
-	}
+	t.Skip = collect.Count(w.seen[:len(w.seen)-1], func(earlier *eventType) bool { return earlier == last })
 	return t
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/base/layout"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -171,10 +172,7 @@ func IsModelOnly(name string) bool {
 
 // kindNamed returns nil if there is none.
 func kindNamed(name string) *kind {
-	if i := slices.IndexFunc(kinds, func(k *kind) bool { return k.Name == name }); i >= 0 {
-		return kinds[i]
-	}
-	return nil
+	return collect.Find(kinds, func(k *kind) bool { return k.Name == name })
 }
 
 // registered is the kind of a fault that must have one.

@@ -4,8 +4,9 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // settingFields is the JSON form of a plan's settings: an object whose values are strings, or integers.
@@ -33,11 +34,9 @@ func (p *Plan) settingFields(c *Codec) {
 
 // settingsText is "batch=16 timeout=1s".
 func (p Plan) settingsText() string {
-	var pairs []string
-	for _, name := range slices.Sorted(maps.Keys(p.Settings)) {
-		pairs = append(pairs, name+"="+p.Settings[name])
-	}
-	return strings.Join(pairs, " ")
+	return collect.Join(slices.Sorted(maps.Keys(p.Settings)), " ", func(name string) string {
+		return name + "=" + p.Settings[name]
+	})
 }
 
 // resetSettings gives all settings their defaults, or else one after the other. It comes early, while there is budget left.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
@@ -186,9 +187,7 @@ func (s *story) describeDuplicates(tr *trail) []Sentence {
 				claims = append(claims, c)
 				variants[c] = []string{before[i]}
 			}
-			if !slices.Contains(variants[c], words[i]) {
-				variants[c] = append(variants[c], words[i])
-			}
+			variants[c] = collect.AppendUnique(variants[c], words[i])
 		}
 		said[t.Node] = append(said[t.Node], words)
 	}

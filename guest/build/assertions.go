@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // An Assertion is one that some run must come to, and that a program makes by package assert or the Antithesis SDK.
@@ -51,9 +53,7 @@ func (p *preparation) findAssertions(file string) (found, own []Assertion, err e
 			if !linked || c.table != "" && !p.usesTable(program, l, c.table) {
 				continue
 			}
-			if !slices.Contains(found, c.Assertion) {
-				found = append(found, c.Assertion)
-			}
+			found = collect.AppendUnique(found, c.Assertion)
 			if l.Dir == p.dirOfTests && c.mustBeReached() && !slices.Contains(own, c.Assertion) {
 				own = append(own, c.Assertion)
 			}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/host/cache"
 )
 
@@ -69,10 +70,7 @@ func (p *preparation) makeHistoryKey() []byte {
 
 // noteFailures adds an attempt. The history is given up if an edit could mend one of its failures.
 func (p *preparation) noteFailures(h *history, failed []*listed) {
-	var paths []string
-	for _, l := range failed {
-		paths = append(paths, l.ImportPath)
-	}
+	paths := collect.Map(failed, func(l *listed) string { return l.ImportPath })
 	h.attempts = append(h.attempts, paths)
 	for _, l := range p.reachableFrom(failed...) {
 		if !l.Standard && !p.isDownloaded(l.Dir) {

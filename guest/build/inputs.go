@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // listToolInputs covers a toolchain that is rebuilt or replaced in place under the same version.
@@ -18,11 +20,8 @@ func (t *toolchain) listToolInputs() []input {
 	)
 }
 
-func fileInputs(dir string, names ...string) (inputs []input) {
-	for _, name := range names {
-		inputs = append(inputs, input{Kind: fileInput, Path: resolvePath(dir, name)})
-	}
-	return inputs
+func fileInputs(dir string, names ...string) []input {
+	return collect.Map(names, func(name string) input { return input{Kind: fileInput, Path: resolvePath(dir, name)} })
 }
 
 func resolvePath(dir, path string) string {

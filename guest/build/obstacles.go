@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
@@ -37,11 +38,7 @@ func (o Obstacle) String() string {
 type Obstacles []Obstacle
 
 func (o Obstacles) Error() string {
-	lines := make([]string, len(o))
-	for i, obstacle := range o {
-		lines[i] = obstacle.String()
-	}
-	return strings.Join(lines, "\n")
+	return collect.Join(o, "\n", Obstacle.String)
 }
 
 // Inspect builds a program, and says what of it cannot run on a node: what does not compile, or else what fails once the program

@@ -52,10 +52,7 @@ func (t Test) Check() error {
 }
 
 func (t Test) profile() *profile {
-	if i := slices.IndexFunc(profiles, func(p *profile) bool { return p.name == t.Workload }); i >= 0 {
-		return profiles[i]
-	}
-	return nil
+	return collect.Find(profiles, func(p *profile) bool { return p.name == t.Workload })
 }
 
 // Space bends a space to what Maelstrom does: its only faults are partitions, and its network loses and repeats no message.

@@ -3,6 +3,7 @@ package maelstrom
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -52,9 +53,7 @@ func encode(v any) []byte {
 // encodeRequest is the body of one, with these fields.
 func encodeRequest(kind string, id int64, fields map[string]any) string {
 	body := map[string]any{"type": kind, "msg_id": id}
-	for name, v := range fields {
-		body[name] = v
-	}
+	maps.Copy(body, fields)
 	return string(encode(body))
 }
 

@@ -3,6 +3,7 @@ package maelstrom
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 
 	"github.com/seedbed-sim/seedbed/sim"
@@ -95,9 +96,7 @@ func (s store) apply(q question) (after store, changed bool, answer map[string]a
 		return s, false, answer
 	}
 	after = make(store, len(s)+1)
-	for k, v := range s {
-		after[k] = v
-	}
+	maps.Copy(after, s)
 	after[key] = to
 	return after, true, answer
 }

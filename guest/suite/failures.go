@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // runningTests are the tests that have begun and neither ended nor paused, without those that only wait for such a subtest.
@@ -78,23 +80,13 @@ func crashedIn(crash []string, t *Test) bool {
 func (t *Test) failed() bool { return t.Outcome == "FAIL" || t.violated || t.blamed }
 
 // Failed are the tests that have failed, or during which the program ended, without subtests.
-func (r *Run) Failed() (list []*Test) {
-	for _, t := range r.Tests {
-		if t.parent == nil && t.Starts == "" && t.failed() {
-			list = append(list, t)
-		}
-	}
-	return list
+func (r *Run) Failed() []*Test {
+	return collect.Filter(r.Tests, func(t *Test) bool { return t.parent == nil && t.Starts == "" && t.failed() })
 }
 
 // Unable are the tests that failed after they wanted to start another program.
-func (r *Run) Unable() (list []*Test) {
-	for _, t := range r.Tests {
-		if t.parent == nil && t.Starts != "" && t.failed() {
-			list = append(list, t)
-		}
-	}
-	return list
+func (r *Run) Unable() []*Test {
+	return collect.Filter(r.Tests, func(t *Test) bool { return t.parent == nil && t.Starts != "" && t.failed() })
 }
 
 // Passed reports whether nothing failed that could have succeeded.

@@ -6,6 +6,7 @@
 package suite
 
 import (
+	"cmp"
 	"iter"
 	"sync"
 	"time"
@@ -80,10 +81,7 @@ func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *pr
 			r.End, ended = end, true
 		}
 	})
-	timeout := s.Timeout
-	if timeout == 0 {
-		timeout = year
-	}
+	timeout := cmp.Or(s.Timeout, year)
 	args := append([]string{s.Name, "-test.v=test2json", "-test.paniconexit0", "-test.timeout=" + timeout.String()}, s.Args...)
 	day := sim.NewStream(seed, "time of day").At(0) % uint64(24*time.Hour)
 	o := guest.Options{

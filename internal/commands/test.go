@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/suite"
 	"github.com/seedbed-sim/seedbed/guest/world"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
@@ -150,9 +151,7 @@ func (t *testCommand) applyFlags(f *pflag.FlagSet, testArgs []string) (err error
 	})
 	if len(testArgs) > 0 {
 		t.again = append(t.again, "-args")
-		for _, a := range testArgs {
-			t.again = append(t.again, cmdline.Quote(a))
-		}
+		t.again = append(t.again, collect.Map(testArgs, cmdline.Quote)...)
 	}
 	return nil
 }
@@ -238,10 +237,7 @@ func (t *testCommand) writeReports(results []*packageResult, stdout io.Writer) e
 	if t.junitFile == "" {
 		return nil
 	}
-	var suites []junit.Suite
-	for _, r := range results {
-		suites = append(suites, r.toJUnit())
-	}
+	suites := collect.Map(results, (*packageResult).toJUnit)
 	return junit.WriteFile(t.junitFile, suites)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/harness/group"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/check/monitor"
 	"github.com/seedbed-sim/seedbed/models/commit"
 	"github.com/seedbed-sim/seedbed/models/raft"
@@ -108,9 +109,7 @@ func watchGroupVotes(r *harness.Run) {
 	unanimous := r.Checks.Always(allVoted)
 	asked, promised := make(map[commit.Tx][]string), make(map[commit.Tx][]string) // names of groups
 	add := func(to map[commit.Tx][]string, tx commit.Tx, party string) {
-		if !slices.Contains(to[tx], party) {
-			to[tx] = append(to[tx], party)
-		}
+		to[tx] = collect.AppendUnique(to[tx], party)
 	}
 	monitor.Sends(r, func(p *sim.Packet) {
 		to, _ := p.Msg.(sim.Scoped)

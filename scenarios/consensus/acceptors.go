@@ -338,9 +338,7 @@ func (a *acceptors) checkConfiguration(id sim.NodeID, now replicated.Members) {
 
 func (a *acceptors) addCouncil(since uint64, now replicated.Members, told replicated.Replacing) {
 	next := &council{Members: now, since: since}
-	for _, id := range now.Voters {
-		next.disks = append(next.disks, disk{id, told.DiskOf(id)})
-	}
+	next.disks = collect.Map(now.Voters, func(id sim.NodeID) disk { return disk{id, told.DiskOf(id)} })
 	for _, id := range a.run.Servers() {
 		was := slices.ContainsFunc(a.councils, func(c *council) bool { return c.Include(id) })
 		if a.ends != nil && was && now.Include(id) && !a.councils[len(a.councils)-1].Include(id) {

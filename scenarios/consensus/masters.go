@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/check/monitor"
 	"github.com/seedbed-sim/seedbed/models/masters"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -100,10 +101,8 @@ func addMasters[V masters.Value[V]](r *harness.Run, has func(at sim.NodeID, k ma
 	g.requireConvergence(idle)
 }
 
-func keysOf(p nemesis.Plan) (keys []string) {
-	for _, op := range p.Ops {
-		keys = append(keys, op.Key)
-	}
+func keysOf(p nemesis.Plan) []string {
+	keys := collect.Map(p.Ops, func(op nemesis.Op) string { return op.Key })
 	slices.Sort(keys)
 	return slices.Compact(keys)
 }

@@ -34,13 +34,8 @@ var together = func() *harness.Scenario {
 }()
 
 // comparableProtocols are the protocols whose members live through the same faults, and lose nothing.
-func comparableProtocols() (list []Protocol) {
-	for _, p := range protocols {
-		if p.anomaly == "" && !p.apart && !p.changes {
-			list = append(list, p)
-		}
-	}
-	return list
+func comparableProtocols() []Protocol {
+	return collect.Filter(protocols, func(p Protocol) bool { return p.anomaly == "" && !p.apart && !p.changes })
 }
 
 func buildTogether(r *harness.Run) {

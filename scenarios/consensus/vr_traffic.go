@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/check/monitor"
 	"github.com/seedbed-sim/seedbed/models/replicated"
 	"github.com/seedbed-sim/seedbed/models/vr"
@@ -48,9 +49,7 @@ func watchRecoveryTraffic(r *harness.Run) {
 			recoveries[p.From].nonce = m.Nonce
 		case *vr.RecoveryResponse:
 			if c := &recoveries[p.To]; m.Nonce == c.nonce {
-				if !slices.Contains(c.answered, p.From) {
-					c.answered = append(c.answered, p.From)
-				}
+				c.answered = collect.AppendUnique(c.answered, p.From)
 				c.primary = c.primary || m.Primary
 			}
 		}

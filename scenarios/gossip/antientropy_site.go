@@ -2,11 +2,11 @@ package gossip
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/models/gossip"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -59,9 +59,7 @@ func newEntropyGroup(r *harness.Run, c gossip.EntropyConfig, spread *entropySpre
 		sleeps:    r.Checks.Always("a certificate is active for its time, and no longer"),
 	}
 	for _, op := range r.Plan.Ops {
-		if !slices.Contains(g.keys, op.Key) {
-			g.keys = append(g.keys, op.Key)
-		}
+		g.keys = collect.AppendUnique(g.keys, op.Key)
 	}
 	return g
 }

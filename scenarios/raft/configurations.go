@@ -6,6 +6,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/check/monitor"
 	"github.com/seedbed-sim/seedbed/models/raft"
 	"github.com/seedbed-sim/seedbed/models/replicated"
@@ -80,11 +81,8 @@ func (c *configurations) recordChange(id sim.NodeID, e *replicated.Entry) *confi
 	return change
 }
 
-func (c *configurations) disksKnownTo(member *raft.Raft) (disks []uint32) {
-	for _, id := range c.run.Servers() {
-		disks = append(disks, member.DiskOf(id))
-	}
-	return disks
+func (c *configurations) disksKnownTo(member *raft.Raft) []uint32 {
+	return collect.Map(c.run.Servers(), member.DiskOf)
 }
 
 // lastChange returns the last change that matches, or the founders.

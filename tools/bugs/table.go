@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 const (
@@ -50,24 +51,20 @@ func renderPages(bugs []bug) (map[string]string, error) {
 	return pages, nil
 }
 
-func selectBugs(bugs []bug, matches func(bug) bool) []bug {
-	return slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool { return !matches(b) })
-}
-
 func formatHeadline(bugs []bug, link string) string {
 	return fmt.Sprintf("**seedbed has found [%d new bugs](%s) that break a documented guarantee on default Linux. None is confirmed upstream.**\n"+
 		"Another %d findings are listed as hardening; the split is model-labelled. It also reproduces %d known bugs.\n",
-		len(selectBugs(bugs, bug.isCounted)), link, len(selectBugs(bugs, bug.isHardening)), len(selectBugs(bugs, bug.isKnown)))
+		collect.Count(bugs, bug.isCounted), link, collect.Count(bugs, bug.isHardening), collect.Count(bugs, bug.isKnown))
 }
 
 func formatClassification(bugs []bug) string {
 	var text strings.Builder
 	text.WriteString("\n## New bugs\n\n| project | bug | documented guarantee | trigger |\n|---|---|---|---|\n")
-	for _, b := range selectBugs(bugs, bug.isCounted) {
+	for _, b := range collect.Filter(bugs, bug.isCounted) {
 		fmt.Fprintf(&text, "| %s | %s | [%s](%s) | %s |\n", b.Project, b.formatLink(), b.Breaks.Guarantee, b.Breaks.Source, b.Breaks.Trigger)
 	}
 	text.WriteString("\n## Hardening\n\n| project | finding | why it is not counted |\n|---|---|---|\n")
-	for _, b := range selectBugs(bugs, bug.isHardening) {
+	for _, b := range collect.Filter(bugs, bug.isHardening) {
 		fmt.Fprintf(&text, "| %s | %s | %s |\n", b.Project, b.formatLink(), b.Hardening)
 	}
 	return text.String()
@@ -75,9 +72,9 @@ func formatClassification(bugs []bug) string {
 
 // formatSweepCounts says how much of the table a user's sweep could be expected to find.
 func formatSweepCounts(bugs []bug) string {
-	counted, known := selectBugs(bugs, bug.isCounted), selectBugs(bugs, bug.isKnown)
-	swept := selectBugs(counted, func(b bug) bool { return b.FirstFind.Seed > 0 && b.FirstFind.Sweep == "" })
-	specFirst := selectBugs(known, func(b bug) bool { return b.SpecFirst == "yes" })
+	counted, known := collect.Filter(bugs, bug.isCounted), collect.Filter(bugs, bug.isKnown)
+	swept := collect.Filter(counted, func(b bug) bool { return b.FirstFind.Seed > 0 && b.FirstFind.Sweep == "" })
+	specFirst := collect.Filter(known, func(b bug) bool { return b.SpecFirst == "yes" })
 	return fmt.Sprintf("A seed of the default sweep is recorded for %d of the %d new bugs. For %d of the %d known bugs, the record shows that the\n"+
 		"spec was written before we knew the cause.\n\n", len(swept), len(counted), len(specFirst), len(known))
 }

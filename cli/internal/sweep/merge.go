@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/cli/internal/findings"
 	"github.com/seedbed-sim/seedbed/cli/internal/flags"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/frontend/results"
 )
@@ -155,9 +156,7 @@ func (s *sweep) describeWhole(parts uint64) results.Sweep {
 	if s.seeds == nil {
 		w.First = s.first
 	}
-	for _, scenario := range s.list {
-		w.Scenarios = append(w.Scenarios, scenario.Name)
-	}
+	w.Scenarios = collect.Map(s.list, func(scenario *harness.Scenario) string { return scenario.Name })
 	return w
 }
 

@@ -1,7 +1,10 @@
 // Package collect has the generic operations on slices and maps that the standard library lacks.
 package collect
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Map returns the result of f for each element of a list.
 func Map[T, R any](list []T, f func(T) R) []R {
@@ -15,6 +18,32 @@ func Map[T, R any](list []T, f func(T) R) []R {
 // Join formats each element of a list, and joins the results with a separator.
 func Join[T any](list []T, separator string, format func(T) string) string {
 	return strings.Join(Map(list, format), separator)
+}
+
+// Filter returns the elements that satisfy a condition in a new list, which is nil if there are none.
+func Filter[T any](list []T, satisfies func(T) bool) (kept []T) {
+	for _, element := range list {
+		if satisfies(element) {
+			kept = append(kept, element)
+		}
+	}
+	return kept
+}
+
+// Find returns the first element that satisfies a condition, or else the zero value.
+func Find[T any](list []T, satisfies func(T) bool) (none T) {
+	if i := slices.IndexFunc(list, satisfies); i >= 0 {
+		return list[i]
+	}
+	return none
+}
+
+// AppendUnique appends an element unless the list has it. It takes linear time.
+func AppendUnique[T comparable](list []T, element T) []T {
+	if slices.Contains(list, element) {
+		return list
+	}
+	return append(list, element)
 }
 
 // Count returns the number of elements that satisfy a condition.

@@ -15,6 +15,17 @@ func TestListsKeepTheirOrder(t *testing.T) {
 	assert.Equal(t, 2, Count(list, func(n int) bool { return n > 1 }))
 }
 
+func TestSelectionLeavesTheListUnchanged(t *testing.T) {
+	list := []int{3, 1, 2}
+	isSmall := func(n int) bool { return n < 3 }
+	assert.Equal(t, []int{1, 2}, Filter(list, isSmall))
+	assert.Nil(t, Filter(list[:1], isSmall))
+	assert.Equal(t, 1, Find(list, isSmall))
+	assert.Zero(t, Find(list[:1], isSmall))
+	assert.Equal(t, []int{3, 1, 2}, AppendUnique(list, 1))
+	assert.Equal(t, []int{3, 1, 2, 4}, AppendUnique(list, 4))
+}
+
 func TestMissingElementsAreAddedOnce(t *testing.T) {
 	m := map[string]*int{}
 	*Entry(m, "a")++

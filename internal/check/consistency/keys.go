@@ -30,9 +30,7 @@ type read struct {
 
 func newKeyHistory(h History, o Options) *keyHistory {
 	k := &keyHistory{timeline: newTimeline(h, checkers.KVModel().Key), options: o}
-	for _, ops := range k.byKey {
-		k.writers = append(k.writers, k.indexWriters(ops, k.mayWrite))
-	}
+	k.writers = collect.Map(k.byKey, func(ops []int) *writers { return k.indexWriters(ops, k.mayWrite) })
 	k.reads = make([]*read, len(k.ops))
 	for i, op := range k.ops {
 		if value, ok := valueFound(op); ok {
@@ -135,9 +133,7 @@ func (k *keyHistory) indexWriters(ops []int, include func(i int) bool) *writers 
 		}
 		if in, ok := k.ops[i].Input.(checkers.Append); ok && in.Text != "" {
 			w.appended[in.Text] = append(w.appended[in.Text], i)
-			if !slices.Contains(w.lengths, len(in.Text)) {
-				w.lengths = append(w.lengths, len(in.Text))
-			}
+			w.lengths = collect.AppendUnique(w.lengths, len(in.Text))
 		} else {
 			v := valueStored(k.ops[i].Input)
 			v.Found = v.Found || ok // appending nothing creates the key

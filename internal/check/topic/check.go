@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -171,10 +172,7 @@ func (c *checker) addOperation(source *sim.Op) {
 		for _, p := range op.done.Compacted {
 			c.log(p.Log).oldest = max(c.log(p.Log).oldest, p.Offset)
 		}
-		op.polled = make([]*record, len(op.done.Polled))
-		for i, p := range op.done.Polled {
-			op.polled[i] = c.log(p.Log).record(p.Value)
-		}
+		op.polled = collect.Map(op.done.Polled, func(p Polled) *record { return c.log(p.Log).record(p.Value) })
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -184,11 +185,8 @@ func (f *cycleSearch) describeLateOp(op *operation, last edge) {
 	}, append(listSenders(chain), op)...)
 }
 
-func listSenders(chain []edge) (ops []*operation) {
-	for _, e := range chain {
-		ops = append(ops, e.record.by)
-	}
-	return ops
+func listSenders(chain []edge) []*operation {
+	return collect.Map(chain, func(e edge) *operation { return e.record.by })
 }
 
 // flowText says why each operation comes before the next, and the last one of the chain before another.

@@ -1,10 +1,10 @@
 package workload
 
 import (
-	"slices"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -124,7 +124,5 @@ func (cs *Clients) Probing(client int) bool { return cs.list[client-1].probing }
 
 // noteKey remembers a key for the final reads.
 func (cs *Clients) noteKey(w *Selected, key string) {
-	if !slices.Contains(cs.keys[w], key) {
-		cs.keys[w] = append(cs.keys[w], key)
-	}
+	cs.keys[w] = collect.AppendUnique(cs.keys[w], key)
 }

@@ -126,10 +126,7 @@ func checkLocks(h *History) checkers.Result {
 	inLease := func(op, at *sim.Op) bool { return h.Lease == 0 || at.Ended < op.Invoked.Add(h.Lease) }
 	for _, first := range holds {
 		a := first.Input.(acquire)
-		until := releasedAt[release(a)]
-		if until == 0 {
-			until = math.MaxUint64
-		}
+		until := cmp.Or(releasedAt[release(a)], math.MaxUint64)
 		for _, second := range holds {
 			b, tokens := second.Input.(acquire), [2]int64{first.Output.(acquired).Token, second.Output.(acquired).Token}
 			r := checkers.Result{Verdict: checkers.Invalid, Ops: []*sim.Op{first, second}}

@@ -81,10 +81,7 @@ func (c *Client) position(key string) *logPosition {
 	if c.consumer.logs == nil {
 		c.consumer.logs = map[string]*logPosition{}
 	}
-	if c.consumer.logs[key] == nil {
-		c.consumer.logs[key] = &logPosition{}
-	}
-	return c.consumer.logs[key]
+	return collect.Entry(c.consumer.logs, key)
 }
 
 func (p *logPosition) learn(offset int64) {
@@ -173,10 +170,7 @@ func pollRecords(c *Client, r Request) bool {
 	if r.probe && !appendProbe(c, keys[0]) {
 		return false
 	}
-	var positions []Position
-	for _, key := range keys {
-		positions = append(positions, Position{key, c.position(key).next})
-	}
+	positions := collect.Map(keys, func(key string) Position { return Position{key, c.position(key).next} })
 	r.batch, r.Key, r.Offset = positions[1:], keys[0], positions[0].Offset
 	result, outcome := c.Call(r)
 	if outcome != sim.OK {

@@ -104,9 +104,7 @@ func (s Selection) selectLevels(names []string) error {
 		var known []string
 		for _, w := range s {
 			for i, l := range w.Levels {
-				if !slices.Contains(known, l.Name) {
-					known = append(known, l.Name)
-				}
+				known = collect.AppendUnique(known, l.Name)
 				if l.Name != name {
 					continue
 				}

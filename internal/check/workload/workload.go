@@ -7,7 +7,6 @@
 package workload
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -89,20 +88,12 @@ func Names() []string { return collect.Map(all, func(w *Workload) string { retur
 
 // Find returns the workload of a name, or nil.
 func Find(name string) *Workload {
-	if i := slices.IndexFunc(all, func(w *Workload) bool { return w.Name == name }); i >= 0 {
-		return all[i]
-	}
-	return nil
+	return collect.Find(all, func(w *Workload) bool { return w.Name == name })
 }
 
 // Operation returns the operation of a name, or nil.
 func (w *Workload) Operation(kind string) *Operation {
-	for _, o := range w.Operations {
-		if o.Kind == kind {
-			return o
-		}
-	}
-	return nil
+	return collect.Find(w.Operations, func(o *Operation) bool { return o.Kind == kind })
 }
 
 // MayMiss reports whether the operation can find that a key is absent, that a comparison fails, or that a lock is taken.

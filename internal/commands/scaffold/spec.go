@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 )
 
@@ -75,9 +76,7 @@ func (m *module) analyzeProgram(main goPackage) (*program, error) {
 		return p, nil
 	}
 	routes := s.findRoutes()
-	for _, r := range routes {
-		p.Routes = append(p.Routes, strings.TrimSpace(r.method+" "+r.path))
-	}
+	p.Routes = collect.Map(routes, func(r route) string { return strings.TrimSpace(r.method + " " + r.path) })
 	p.Operations = s.findOperations(routes)
 	addresses, listens := s.findAddresses()
 	if p.IsServer = listens || len(routes) > 0; p.IsServer {

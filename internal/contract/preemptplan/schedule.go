@@ -5,10 +5,10 @@ package preemptplan
 import (
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -144,9 +144,7 @@ func (s *Schedule) Vary(i int) *Schedule {
 func (s *Schedule) focusOn(switches []Switch) *Schedule {
 	focused := &Schedule{Strategy: Random, Period: 3, Calls: s.Calls}
 	for _, one := range switches {
-		if !slices.Contains(focused.Within, one.Function) {
-			focused.Within = append(focused.Within, one.Function)
-		}
+		focused.Within = collect.AppendUnique(focused.Within, one.Function)
 		if one.Hold > 0 {
 			focused.LongestHold = max(focused.LongestHold, s.LongestHold, one.Hold)
 			focused.HoldSites, focused.LateSites = sim.Million*3/4, sim.Million*3/4

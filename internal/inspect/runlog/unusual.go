@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -110,11 +111,9 @@ func (b *Baseline) FindUnusual(failed *harness.Result) Unusual {
 		steps += s.steps
 		subtract(s)
 	}
-	for _, l := range induced {
-		if l.Level >= logline.Error && !slices.ContainsFunc(u.Lines, func(rare UnusualLine) bool { return rare.Template == l.Template }) {
-			u.Induced = append(u.Induced, l)
-		}
-	}
+	u.Induced = collect.Filter(induced, func(l UnusualLine) bool {
+		return l.Level >= logline.Error && !slices.ContainsFunc(u.Lines, func(rare UnusualLine) bool { return rare.Template == l.Template })
+	})
 	return u
 }
 
@@ -133,9 +132,8 @@ func (b *Baseline) listTemplates(failed *harness.Result) []UnusualLine {
 			lines = append(lines, UnusualLine{Entry: e, Template: template})
 		}
 		l := &lines[i]
-		if l.Count++; !slices.Contains(l.Nodes, e.Node) {
-			l.Nodes = append(l.Nodes, e.Node)
-		}
+		l.Count++
+		l.Nodes = collect.AppendUnique(l.Nodes, e.Node)
 	})
 	// The verdict may quote a line, and need not be followed by a copy.
 	return slices.DeleteFunc(lines, func(l UnusualLine) bool {
@@ -168,11 +166,7 @@ func (u Unusual) Top(n int) []UnusualLine {
 	})
 	order = order[:min(n, len(order))]
 	slices.Sort(order)
-	top := make([]UnusualLine, len(order))
-	for k, i := range order {
-		top[k] = u.Lines[i]
-	}
-	return top
+	return collect.Map(order, func(i int) UnusualLine { return u.Lines[i] })
 }
 
 // String is a few lines under headings, or empty.

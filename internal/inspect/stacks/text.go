@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 )
 
@@ -65,10 +66,7 @@ func (c *Call) describe() string {
 
 func writeStack(b *strings.Builder, stack unwind.Stack, createdBy unwind.Frame) {
 	const widest = 56
-	names := make([]string, len(stack))
-	for i, f := range stack {
-		names[i] = cmp.Or(f.Name(), "?")
-	}
+	names := collect.Map(stack, func(f unwind.Frame) string { return cmp.Or(f.Name(), "?") })
 	if createdBy.Function != "" {
 		names, stack = append(names, "created by "+createdBy.Name()), append(stack[:len(stack):len(stack)], createdBy)
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -105,13 +106,10 @@ func (w *Watcher) watchNode(id sim.NodeID) {
 	if !ok {
 		return
 	}
-	for int(id) >= len(w.nodes) {
-		w.nodes = append(w.nodes, nil)
-	}
 	n := &watchedNode{target: target, program: Program{Node: id, Name: id.String(), Ended: true}}
 	n.threads = &watchedThreads{lastRan: map[uint64]Moment{}}
 	n.threads.target, _ = target.(unwind.NativeTarget)
-	w.nodes[id] = n
+	*collect.Slot(&w.nodes, int(id)) = n
 	target.SetHooks(&unwind.Hooks{
 		Output: func(c unwind.Call) {
 			if w.OnCall != nil {

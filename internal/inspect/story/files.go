@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 )
@@ -269,7 +270,7 @@ func (r *run) proposeInterruptedWork(told []Event) []Event {
 
 // proposeDeletions tells the latest deletions from code that ran only after the first fault; if nothing else is told, from any
 // code. It adds nothing to a reaction to a disk error.
-func (r *run) proposeDeletions(told []Event) (events []Event) {
+func (r *run) proposeDeletions(told []Event) []Event {
 	const most = 2
 	if slices.ContainsFunc(told, func(e Event) bool { return e.Kind == File && e.priority >= likely }) {
 		return nil
@@ -281,10 +282,9 @@ func (r *run) proposeDeletions(told []Event) (events []Event) {
 		return len(told) > 0 && (r.firstFault == 0 || g[0].index < r.firstFault)
 	})
 	slices.SortFunc(groups, func(a, b []*entry) int { return cmp.Compare(a[len(a)-1].index, b[len(b)-1].index) })
-	for _, group := range takeLast(groups, most) {
-		events = append(events, describeGroup(reverse(group), background, ""))
-	}
-	return events
+	return collect.Map(takeLast(groups, most), func(group []*entry) Event {
+		return describeGroup(reverse(group), background, "")
+	})
 }
 
 var (
@@ -297,10 +297,8 @@ var (
 // matchNamedFiles returns a function that tells whether the violation names the file of an operation.
 func (r *run) matchNamedFiles() func(e *entry) bool {
 	text, _, _ := strings.Cut(r.header.Detail, "\n")
-	words, numbers := fileWord.FindAllString(text, -1), []string{}
-	for _, m := range fileNumber.FindAllStringSubmatch(text, -1) {
-		numbers = append(numbers, m[1])
-	}
+	words := fileWord.FindAllString(text, -1)
+	numbers := collect.Map(fileNumber.FindAllStringSubmatch(text, -1), func(m []string) string { return m[1] })
 	isNamed := func(file string) bool {
 		if file == "" || strings.HasSuffix(file, "/") {
 			return false

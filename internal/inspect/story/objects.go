@@ -3,6 +3,7 @@ package story
 import (
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 )
@@ -40,9 +41,7 @@ func (r *run) proposeObjectRequests() (events []Event) {
 		}
 	}
 	if len(struck) == 0 {
-		for _, q := range takeLast(requests, mostLast) {
-			events = append(events, q.Event)
-		}
+		events = collect.Map(takeLast(requests, mostLast), func(q objectRequest) Event { return q.Event })
 	}
 	for _, i := range slices.Concat(takeLast(duringWitness, mostStruck), takeLast(struck, mostStruck)) {
 		first := requests[i]

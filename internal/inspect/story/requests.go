@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
@@ -115,7 +116,7 @@ func (r *run) proposeMessages() (events []Event) {
 }
 
 // listUnanswered returns the requests that reached a server's current process, and to which it never responded.
-func (r *run) listUnanswered(server sim.NodeID) (requests []*wire.Message) {
+func (r *run) listUnanswered(server sim.NodeID) []*wire.Message {
 	started, answered := uint64(0), map[*wire.Message]bool{}
 	for _, s := range r.steps {
 		if s.Node == server && s.N <= r.end && s.Start != nil {
@@ -125,12 +126,9 @@ func (r *run) listUnanswered(server sim.NodeID) (requests []*wire.Message) {
 	for _, m := range r.traffic.Messages {
 		answered[m.Request] = answered[m.Request] || m.From == server
 	}
-	for _, m := range r.traffic.Messages {
-		if m.Kind == wire.Request && m.To == server && m.Arrived && m.Step > started && m.Step <= r.end && !answered[m] {
-			requests = append(requests, m)
-		}
-	}
-	return requests
+	return collect.Filter(r.traffic.Messages, func(m *wire.Message) bool {
+		return m.Kind == wire.Request && m.To == server && m.Arrived && m.Step > started && m.Step <= r.end && !answered[m]
+	})
 }
 
 // proposeFatalRequest tells the request that a server was handling when it violated a property.

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/contract/packet"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -164,13 +165,9 @@ func (c *connection) collectEvents(up, down *stream) []*Message {
 
 func (c *connection) finalState(events []*Message) State {
 	happened := func(kind Kind) int {
-		n := 0
-		for _, m := range events {
-			if m.Kind == kind && len(m.Packets) > 0 && (m.Arrived || kind != Refuse) {
-				n++
-			}
-		}
-		return n
+		return collect.Count(events, func(m *Message) bool {
+			return m.Kind == kind && len(m.Packets) > 0 && (m.Arrived || kind != Refuse)
+		})
 	}
 	switch {
 	case happened(Refuse) > 0:

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/contract/packet"
 )
 
@@ -39,11 +40,7 @@ func (p *Packet) end() int64 {
 // newStream takes the packets of a connection in the order of their steps.
 func newStream(packets []*Packet, fromClient bool, receiver *endpoint) *stream {
 	s := &stream{}
-	for _, p := range packets {
-		if p.FromClient == fromClient && p.end() > p.start() {
-			s.segments = append(s.segments, p)
-		}
-	}
+	s.segments = collect.Filter(packets, func(p *Packet) bool { return p.FromClient == fromClient && p.end() > p.start() })
 	byStep := slices.Clone(s.segments)
 	slices.SortStableFunc(s.segments, BySending)
 	for _, p := range s.segments {

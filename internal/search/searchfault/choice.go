@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // Choice is a deviation from the default schedule.
@@ -43,11 +45,7 @@ func (c Choice) String() string {
 
 // FormatChoices returns the text of [Schedule.Choices].
 func FormatChoices(choices []Choice) string {
-	texts := make([]string, len(choices))
-	for i, c := range choices {
-		texts[i] = c.String()
-	}
-	return strings.Join(texts, "; ")
+	return collect.Join(choices, "; ", Choice.String)
 }
 
 func parseChoices(text string) (choices []Choice, err error) {

@@ -2,6 +2,7 @@ package searchfault
 
 import (
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -23,10 +24,7 @@ func fold(hash uint64, words ...uint64) uint64 {
 }
 
 func (h *history) node(id sim.NodeID) *uint64 {
-	for len(h.nodes) <= int(id) {
-		h.nodes = append(h.nodes, 0)
-	}
-	return &h.nodes[id]
+	return collect.Slot(&h.nodes, int(id))
 }
 
 func (h *history) noteInput(id sim.NodeID, at clock.Time, input uint64) {

@@ -247,10 +247,7 @@ func drawFavouring(d *nemesis.Drawing, sets []errorSet, n int) errorSet {
 }
 
 func findErrorSet(sets []errorSet, request string) errorSet {
-	if i := slices.IndexFunc(sets, func(s errorSet) bool { return s.name() == request }); i >= 0 {
-		return sets[i]
-	}
-	return errorSet{}
+	return collect.Find(sets, func(s errorSet) bool { return s.name() == request })
 }
 
 func (s errorSet) name() string { return s.key.Name() }

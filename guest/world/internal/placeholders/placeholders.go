@@ -2,7 +2,11 @@
 // template language: text in braces that means nothing to it, such as JSON, stays as it is.
 package placeholders
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+)
 
 // Scope says what placeholders mean.
 type Scope struct {
@@ -71,9 +75,5 @@ func expandList(items []Scope, template string) string {
 	if bar := strings.LastIndexByte(template, '|'); bar > strings.LastIndexByte(template, '}') {
 		template, separator = template[:bar], template[bar+1:]
 	}
-	texts := make([]string, len(items))
-	for i, item := range items {
-		texts[i] = item.Expand(template)
-	}
-	return strings.Join(texts, separator)
+	return collect.Join(items, separator, func(item Scope) string { return item.Expand(template) })
 }

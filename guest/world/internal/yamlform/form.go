@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // Form describes the values that one place of a document accepts: a scalar, a list, a mapping, or several of these. A field may
@@ -168,11 +170,7 @@ func (f *Form) formOf(key string) *Form {
 }
 
 func (f *Form) fieldNames() []string {
-	names := make([]string, len(f.Fields))
-	for i, field := range f.Fields {
-		names[i] = field.Name
-	}
-	return names
+	return collect.Map(f.Fields, func(field Field) string { return field.Name })
 }
 
 // reject returns an error that ends with a correct value.
