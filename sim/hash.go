@@ -49,6 +49,7 @@ var cameFrom = map[string]string{
 
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster": "github.com/seedbed-sim/seedbed/guest/world",
 	"github.com/seedbed-sim/seedbed/guest/world/internal/load":    "github.com/seedbed-sim/seedbed/guest/world",
+	"github.com/seedbed-sim/seedbed/guest/world/internal/stall":   "github.com/seedbed-sim/seedbed/guest/internal/stall",
 
 	// A move needs an entry only if a type is the dynamic type of a hashed value: the types of fields do not count, and traces omit
 	// packages. These three have clients' operations, the fact Preempted, and the faults of searches.

@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest"
-	"github.com/seedbed-sim/seedbed/guest/internal/stall"
 	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/stall"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )

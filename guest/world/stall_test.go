@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/guest/internal/stall"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/stall"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 	"github.com/seedbed-sim/seedbed/nemesis"

@@ -103,7 +103,7 @@ var globalRules = []rule{
 
 // deterministic packages run in a simulation or check one, and so must pass simtest.Lint.
 const deterministic = engine + models + kernel + "nemesis/... checkers/... internal/check/... internal/services/... " +
-	"internal/search/searchfault internal/search/perturb guest/service/... guest/internal/preemptexec guest/internal/stall " +
+	"internal/search/searchfault internal/search/perturb guest/service/... guest/internal/preemptexec guest/world/internal/stall " +
 	"guest/internal/x86 -internal/base/layout/... -internal/base/protobuf -internal/base/seeds "
 
 // moduleUsers has the packages that may import each third-party module. The rules above limit who links those in turn.

@@ -11,7 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
-	"github.com/seedbed-sim/seedbed/guest/internal/stall"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/stall"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/symptom"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"

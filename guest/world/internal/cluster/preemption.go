@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
-	"github.com/seedbed-sim/seedbed/guest/internal/stall"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/stall"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"

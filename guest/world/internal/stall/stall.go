@@ -1,5 +1,5 @@
 // Package stall registers the fault that suspends one goroutine of a real program, before a lock or an fsync, while all others run.
-// It is a failpoint that needs no change to the source. Packages interleave and kernel do the suspending.
+// It is a failpoint that needs no change to the source. Packages preemptexec and kernel do the suspending.
 package stall
 
 import (
