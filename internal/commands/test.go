@@ -138,7 +138,7 @@ func (t *testCommand) applyFlags(f *pflag.FlagSet, testArgs []string) (err error
 	t.suite.Args = append(t.suite.Args, testArgs...)
 	f.Visit(func(g *pflag.Flag) {
 		switch value := g.Value.String(); {
-		case slices.Contains([]string{"seeds", "verbose", "failfast", "no-shrink", "json", "junit"}, g.Name):
+		case slices.Contains([]string{"seeds", "verbose", "failfast", "no-shrink", "json", "junit", "out"}, g.Name):
 		case g.Name == "env":
 			for _, e := range t.suite.Env {
 				t.again = append(t.again, "--env", cmdline.Quote(e))

@@ -97,7 +97,7 @@ func TestJSONAndJUnitAgree(t *testing.T) {
 	testtier.Long(t)
 	file := filepath.Join(t.TempDir(), "report.xml")
 	var stdout, stderr strings.Builder
-	code, err := runTest([]string{"./testdata/mixed", "--env", "CASE=assert", "-json", "--junit", file}, &stdout, &stderr)
+	code, err := runTest([]string{"./testdata/mixed", "--env", "CASE=assert", "-json", "--out", file}, &stdout, &stderr)
 	require.NoError(t, err)
 	require.Equal(t, 1, code)
 
