@@ -18,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/histories"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/check/consistency"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -218,7 +219,7 @@ func printChecked(a *app.App, path string, m *histories.Model, h *histories.Hist
 	}
 	fmt.Fprintf(a.Stdout, "%s as %s: %s\n", path, m.Name, verdict)
 	fmt.Fprintf(a.Stdout, "%s in %s of %s: %d ok, %d failed, %d of unknown outcome, %d never completed\n",
-		app.Plural(len(h.Ops), "operation"), entriesText(h.Entries), h.Format,
+		app.Plural(len(h.Ops), "operation"), wording.Count(h.Entries, "entry", "entries"), h.Format,
 		h.Count(sim.OK), h.Count(sim.Fail), h.Count(sim.Info), h.Count(sim.Pending))
 	if r.Property != "" {
 		fmt.Fprintln(a.Stdout, r.Property)
@@ -233,13 +234,6 @@ func printChecked(a *app.App, path string, m *histories.Model, h *histories.Hist
 		fmt.Fprintln(a.Stdout, "strongest consistency level that holds:", level)
 	}
 	return nil // errors of writing are the sink's
-}
-
-func entriesText(n int) string {
-	if n == 1 {
-		return "1 entry"
-	}
-	return strconv.Itoa(n) + " entries"
 }
 
 type checkJSON struct {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -120,7 +121,7 @@ func (r *reader) finish() error {
 	h := r.history
 	var passed []string
 	for what, n := range r.passed {
-		passed = append(passed, plural(n)+" "+what)
+		passed = append(passed, wording.Count(n, "entry", "entries")+" "+what)
 	}
 	slices.Sort(passed)
 	list := strings.Join(passed, ", ")
@@ -151,13 +152,6 @@ func (r *reader) finish() error {
 		h.Notes = append(h.Notes, "renamed processes: "+abbreviateList(r.names))
 	}
 	return nil
-}
-
-func plural(n int) string {
-	if n == 1 {
-		return "1 entry"
-	}
-	return fmt.Sprintf("%d entries", n)
 }
 
 // abbreviateList is a list that does not grow too long to read.

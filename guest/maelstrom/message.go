@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 )
 
 // Message is what a node, a client or a service sends another.
@@ -72,8 +73,5 @@ func isDefinite(code int) bool {
 // excerpt is a text as errors show it.
 func excerpt(text string) string {
 	const longest = 200
-	if len(text) > longest {
-		return strings.ToValidUTF8(text[:longest], "") + "…"
-	}
-	return text
+	return wording.Truncate(text, longest)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/suite"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/internal/frontend/junit"
 )
@@ -118,15 +119,8 @@ func (p *packageResult) exitCode() int {
 	return 0
 }
 
-func countSeeds(n int) string {
-	if n == 1 {
-		return "1 seed"
-	}
-	return fmt.Sprintf("%d seeds", n)
-}
-
 func (t *testResult) describeFailures() string {
-	return fmt.Sprintf("fails with %s, first with seed %d", countSeeds(t.FailedRuns), t.Failures[0].Seed)
+	return fmt.Sprintf("fails with %s, first with seed %d", wording.Plural(t.FailedRuns, "seed"), t.Failures[0].Seed)
 }
 
 func (t *testResult) describeStart() string {
@@ -134,7 +128,7 @@ func (t *testResult) describeStart() string {
 }
 
 func (p *packageResult) writeText(w io.Writer) {
-	runs := countSeeds(p.Runs)
+	runs := wording.Plural(p.Runs, "seed")
 	switch {
 	case p.Outcome == outcomeError:
 		text, more, _ := strings.Cut(p.Error, "\n")

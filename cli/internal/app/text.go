@@ -3,26 +3,20 @@ package app
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/report"
 )
 
 // Plural returns a count with its noun: "1 fault", "3 faults".
-func Plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return strconv.Itoa(n) + " " + noun + "s"
-}
+func Plural(n int, noun string) string { return wording.Plural(n, noun) }
 
 // RemarkText returns a remark as a line that begins with label.
-// RemarkText formats a remark on a scenario.
 func RemarkText(label, scenario string, r harness.Remark) string {
 	return harness.Printable(fmt.Sprintf("%s: %s: %s", label, scenario, strings.ReplaceAll(r.Detail, "\n", "\n  ")))
 }

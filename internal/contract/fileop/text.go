@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 )
 
 // A trace stores events as text, so the wording here belongs to the file format: Parse must go on reading it.
@@ -31,12 +33,12 @@ func (e Event) String() string {
 	case Rename:
 		text += " to " + Quote(e.To)
 	case Truncate:
-		text += " to " + countBytes(e.Bytes, "")
+		text += " to " + wording.Plural(e.Bytes, "byte")
 	case Write, Allocate, Deallocate:
-		text += fmt.Sprintf(": %s at offset %d", countBytes(e.Bytes, ""), e.Offset)
+		text += fmt.Sprintf(": %s at offset %d", wording.Plural(e.Bytes, "byte"), e.Offset)
 	}
 	if e.Discarded > 0 {
-		text += ", discarding " + countBytes(e.Discarded, "")
+		text += ", discarding " + wording.Plural(e.Discarded, "byte")
 	}
 	return text + optional(" failed: ", e.Err) + optional(", at ", e.Site) + optional(", but ", e.Why)
 }
@@ -46,16 +48,16 @@ func (e Event) describeLoss() string {
 	switch e.Op {
 	case Create:
 		if loss, verb = "creation lost", "created"; e.Bytes > 0 {
-			loss += " with its " + countBytes(e.Bytes, "")
+			loss += " with its " + wording.Plural(e.Bytes, "byte")
 		}
 	case Rename:
 		path, loss, verb = e.To, "rename from "+Quote(e.Path)+" lost", "renamed"
 	case Remove:
 		loss, verb = "removal lost", "removed"
 	case Truncate:
-		loss, verb = "truncation to "+countBytes(e.Bytes, "")+" lost", "truncated"
+		loss, verb = "truncation to "+wording.Plural(e.Bytes, "byte")+" lost", "truncated"
 	default:
-		if loss, verb = countBytes(e.Bytes+e.Survived, "unsynced ")+" lost", "written"; e.Survived > 0 {
+		if loss, verb = wording.Plural(e.Bytes+e.Survived, "unsynced byte")+" lost", "written"; e.Survived > 0 {
 			loss = fmt.Sprintf("%d of %s", e.Bytes, loss)
 		}
 		if e.Offset > 0 {
@@ -73,13 +75,6 @@ func optional(prefix, text string) string {
 		return ""
 	}
 	return prefix + text
-}
-
-func countBytes(n int64, adjective string) string {
-	if n == 1 {
-		return "1 " + adjective + "byte"
-	}
-	return strconv.FormatInt(n, 10) + " " + adjective + "bytes"
 }
 
 // Quote returns a path as events print it: in quotes, unless it is plain.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -99,10 +100,7 @@ func (s Switch) String() string {
 // String is one line for a strategy. Switches follow on indented lines.
 func (s *Schedule) String() string {
 	if len(s.Switches) > 0 {
-		lines := []string{fmt.Sprintf("%d switches", len(s.Switches))}
-		if len(s.Switches) == 1 {
-			lines[0] = "1 switch"
-		}
+		lines := []string{wording.Count(len(s.Switches), "switch", "switches")}
 		for _, one := range s.Switches {
 			lines = append(lines, one.String())
 		}

@@ -2,8 +2,8 @@ package event
 
 import (
 	"reflect"
-	"strings"
 
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -41,9 +41,7 @@ func FromPayload(s *sim.Step, h *trace.Header) Data {
 		return Data{Start: &Start{fact.StartedProgram()}}
 	case exitFact:
 		code, reason := fact.ExitStatus()
-		if len(reason) > trace.MaxText {
-			reason = strings.ToValidUTF8(reason[:trace.MaxText], "") + "…"
-		}
+		reason = wording.Truncate(reason, trace.MaxText)
 		return Data{Exit: &Exit{Code: code, Reason: reason, Hang: fact.IsEndless()}}
 	case unwind.Died:
 		return Data{Died: &fact}

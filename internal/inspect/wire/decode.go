@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 )
 
 // decoder splits the two streams of a connection into messages. Each protocol's decoder stops at the first byte that it does not
@@ -104,7 +105,7 @@ func (dir *direction) writes() (list []span) {
 func (d *decoder) decodeSizes(dir *direction, preposition string) {
 	encrypted := false
 	for _, w := range dir.writes() {
-		m := Message{Kind: Data, Protocol: TCP, Text: fmt.Sprintf("%s %s :%d", countBytes(int(w.end-w.start)), preposition, d.port)}
+		m := Message{Kind: Data, Protocol: TCP, Text: fmt.Sprintf("%s %s :%d", wording.Plural(int(w.end-w.start), "byte"), preposition, d.port)}
 		// Some protocols, such as those of NATS and PostgreSQL, start TLS after a greeting.
 		if w.start < int64(len(dir.data)) && isTLSHandshake(dir.data[w.start:]) {
 			d.protocol, encrypted = TLS, true
@@ -120,13 +121,6 @@ func (d *decoder) decodeSizes(dir *direction, preposition string) {
 func isTLSHandshake(data []byte) bool {
 	const handshake, clientHello, serverHello = 22, 1, 2
 	return len(data) > 9 && data[0] == handshake && data[1] == 3 && data[2] <= 4 && (data[5] == clientHello || data[5] == serverHello) && data[9] == 3
-}
-
-func countBytes(n int) string {
-	if n == 1 {
-		return "1 byte"
-	}
-	return strconv.Itoa(n) + " bytes"
 }
 
 // maxText is the most characters in a message's text.

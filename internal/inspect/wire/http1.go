@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 )
 
 var (
@@ -135,7 +137,7 @@ func continuation(first *Message, size int) Message {
 	if first.Request != nil {
 		request = first.Request
 	}
-	return Message{Kind: Data, Protocol: first.Protocol, Request: request, Text: fmt.Sprintf("%s of %s", countBytes(size), request.Text)}
+	return Message{Kind: Data, Protocol: first.Protocol, Request: request, Text: fmt.Sprintf("%s of %s", wording.Plural(size, "byte"), request.Text)}
 }
 
 // readChunks consumes a chunked body as far as it goes. The last chunk includes the trailers.

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/contract/packet"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -168,7 +169,7 @@ func collectDatagrams(packets []*Packet) (list []*Message) {
 		}
 		m := known[origin{p.From, p.Serial}]
 		if m == nil {
-			m = &Message{Kind: Data, Protocol: UDP, Port: p.DstPort, Bytes: p.Length, Text: fmt.Sprintf("%s to :%d/udp", countBytes(p.Length), p.DstPort)}
+			m = &Message{Kind: Data, Protocol: UDP, Port: p.DstPort, Bytes: p.Length, Text: fmt.Sprintf("%s to :%d/udp", wording.Plural(p.Length, "byte"), p.DstPort)}
 			if p.Kind == packet.Unreachable {
 				m.Kind, m.Port, m.Text = Refuse, p.SrcPort, fmt.Sprintf("refused :%d/udp", p.SrcPort)
 			}
@@ -236,7 +237,7 @@ func (m *Message) Phrase() string {
 	case m.Kind == Reset:
 		return fmt.Sprintf("a reset of the connection to :%d", m.Port)
 	case m.Protocol == TCP || m.Protocol == TLS || m.Protocol == UDP:
-		return fmt.Sprintf("%s (%s port %d)", countBytes(m.Bytes), strings.ToUpper(string(m.Protocol)), m.Port)
+		return fmt.Sprintf("%s (%s port %d)", wording.Plural(m.Bytes, "byte"), strings.ToUpper(string(m.Protocol)), m.Port)
 	case m.Kind == Response && m.Request != nil:
 		return m.Text + " for " + m.Request.Text
 	}

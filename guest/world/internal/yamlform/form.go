@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 )
 
 // Form describes the values that one place of a document accepts: a scalar, a list, a mapping, or several of these. A field may
@@ -209,10 +210,7 @@ func describe(n *yaml.Node) string {
 // shorten bounds text that an error quotes.
 func shorten(text string) string {
 	const most = 80
-	if len(text) > most {
-		return strings.ToValidUTF8(text[:most], "") + "…"
-	}
-	return text
+	return wording.Truncate(text, most)
 }
 
 func join(path, key string) string { return strings.TrimPrefix(path+"."+key, ".") }
