@@ -1,16 +1,15 @@
 package cli
 
 import (
+	"context"
 	"fmt"
-	"runtime"
 	"slices"
 	"strconv"
-	"sync"
-	"sync/atomic"
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
+	"github.com/seedbed-sim/seedbed/internal/host/parallel"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -76,21 +75,12 @@ func removeFault(p nemesis.Plan, i int) nemesis.Plan {
 
 // countViolations counts the root seeds, from 1 on, with which a plan violates a property.
 func (d *differ) countViolations(p nemesis.Plan, property string, chances int) int {
-	var next, came atomic.Int64
-	var workers sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), chances) {
-		workers.Go(func() {
-			for seed := next.Add(1); seed <= int64(chances); seed = next.Add(1) {
-				p := p
-				p.Seed = uint64(seed)
-				if d.Scenario.Run(p, harness.Options{}).Property == property {
-					came.Add(1)
-				}
-			}
-		})
-	}
-	workers.Wait()
-	return int(came.Load())
+	violated := parallel.Map(context.Background(), 0, chances, func(i int) string {
+		reseeded := p
+		reseeded.Seed = uint64(i + 1)
+		return d.Scenario.Run(reseeded, harness.Options{}).Property
+	})
+	return collect.Count(violated, func(name string) bool { return name == property })
 }
 
 // tableHeader heads the table of runs that each lack one fault.

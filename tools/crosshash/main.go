@@ -4,17 +4,18 @@
 package main
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
-	"runtime"
+	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/host/parallel"
 	"github.com/seedbed-sim/seedbed/scenarios"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -31,13 +32,15 @@ func main() {
 	}
 
 	jobs := allJobs(*seeds, *plans)
-	lines := make([]string, len(jobs))
-	inParallel(len(jobs), func(i int) {
+	lines := parallel.Map(context.Background(), 0, len(jobs), func(i int) string {
 		if *backwards {
 			i = len(jobs) - 1 - i
 		}
-		lines[i] = jobs[i]()
+		return jobs[i]()
 	})
+	if *backwards {
+		slices.Reverse(lines)
+	}
 	if line := violation.Load(); *sound && line != nil {
 		fmt.Fprintf(os.Stderr, "crosshash: a run is not valid:\n  %s\n", *line)
 		os.Exit(1)
@@ -107,29 +110,11 @@ func planLine(s *harness.Scenario, first, last uint64) string {
 // whatever a run leaves behind in the process meets another one.
 func shuffled(jobs []job) []string {
 	all := catalogue
-	lines := make([]string, len(jobs))
-	inParallel(len(jobs), func(k int) {
+	lines := parallel.Map(context.Background(), 0, len(jobs), func(k int) string {
 		i := len(jobs) - 1 - k
 		all[i%len(all)].RunSeed(1<<40+uint64(i), harness.Options{})
-		lines[i] = jobs[i]()
+		return jobs[i]()
 	})
+	slices.Reverse(lines)
 	return lines
-}
-
-// inParallel calls do for 0 to n-1, about in this order, on as many goroutines as the runtime has processors.
-func inParallel(n int, do func(i int)) {
-	var next atomic.Int64
-	var group sync.WaitGroup
-	for range runtime.GOMAXPROCS(0) {
-		group.Go(func() {
-			for {
-				i := int(next.Add(1)) - 1
-				if i >= n {
-					return
-				}
-				do(i)
-			}
-		})
-	}
-	group.Wait()
 }

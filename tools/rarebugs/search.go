@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/host/cputime"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -117,9 +117,9 @@ func (s searcher) trySeed(strategy string, seed uint64) (trial, error) {
 	if tried && reflect.DeepEqual(drawPlan(earlier.strategy), drawPlan(strategy)) {
 		return earlier, nil
 	}
-	began := cpuTime()
+	began := cputime.Read()
 	run := s.scenario.Run(drawPlan(strategy), harness.Options{})
-	t := trial{strategy, cpuTime() - began, run.Verdict == checkers.Invalid && strings.Contains(run.Detail, s.symptom)}
+	t := trial{strategy, cputime.Read() - began, run.Verdict == checkers.Invalid && strings.Contains(run.Detail, s.symptom)}
 	if !tried {
 		s.trials[seed] = t
 	}
@@ -139,10 +139,4 @@ func (r result) rejectFalseAlarms(correct *harness.Scenario) error {
 		}
 	}
 	return nil
-}
-
-func cpuTime() time.Duration {
-	var usage syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // fails only for invalid arguments
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

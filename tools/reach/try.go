@@ -12,13 +12,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/internal/host/cputime"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -47,7 +47,7 @@ func printResult(ctx context.Context, name string) error {
 		return err
 	}
 	out := json.NewEncoder(os.Stdout)
-	before := processorTime()
+	before := cputime.ReadWithChildren()
 	file := filepath.Join(dir, "program.wasm")
 	if _, err := build.Build(ctx, build.Options{Dir: dir, Output: file}); err != nil {
 		if ctx.Err() != nil {
@@ -60,7 +60,7 @@ func printResult(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	r.Bytes, r.Seconds = info.Size(), (processorTime() - before).Seconds()
+	r.Bytes, r.Seconds = info.Size(), (cputime.ReadWithChildren() - before).Seconds()
 	if err := out.Encode(r); err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func printResult(ctx context.Context, name string) error {
 		return err
 	}
 	defer machine.Close()
-	r.Seconds = (processorTime() - before).Seconds()
+	r.Seconds = (cputime.ReadWithChildren() - before).Seconds()
 	r.Works, r.Lacks = boot(machine, name)
 	return out.Encode(r)
 }
@@ -150,14 +150,4 @@ func boot(program *guest.Program, name string) (works, lacks string) {
 		return "", fmt.Sprintf("ends with code %d: %s", state.Code, state.Why)
 	}
 	return "", fmt.Sprintf("ends with code %d: %s", state.Code, last)
-}
-
-// processorTime is what this process and the compilers that it has waited for have used.
-func processorTime() (sum time.Duration) {
-	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
-		var r syscall.Rusage
-		_ = syscall.Getrusage(who, &r)
-		sum += time.Duration(r.Utime.Nano() + r.Stime.Nano())
-	}
-	return sum
 }

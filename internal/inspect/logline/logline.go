@@ -47,15 +47,6 @@ func ParseLevel(name string) (Level, error) {
 	return None, fmt.Errorf("unknown level %q; choose one of debug, info, warn, error, fatal", name)
 }
 
-// Line is a parsed line.
-type Line struct {
-	Level    Level
-	Template string
-}
-
-// Parse parses a line, raw or as Clean returns it.
-func Parse(text string) Line { return Line{LevelOf(text), Template(text)} }
-
 var (
 	color       = regexp.MustCompile(`(?:\x1b|\\x1b)\[[0-9;]*m`) // raw, or escaped by a trace
 	jsonLevel   = regexp.MustCompile(`"(?:level|@level|severity|lvl|L)": ?"([A-Za-z]+)`)

@@ -35,7 +35,7 @@ func TestTemplatesMaskWhatVaries(t *testing.T) {
 		`AppendEntries to [#] fails`: {"AppendEntries to [1 2 3] fails", "AppendEntries to [a] fails"},
 	} {
 		for _, line := range lines {
-			assert.Equal(t, template, Parse(line).Template, line)
+			assert.Equal(t, template, Template(line), line)
 		}
 	}
 	assert.NotEqual(t, Template("sync 1: no space"), Template("sync 1: input/output error"))

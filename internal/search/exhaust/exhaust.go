@@ -7,13 +7,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime"
 	"slices"
-	"sync"
-	"sync/atomic"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/host/parallel"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -95,22 +93,7 @@ func (o Options) reportProgress(tried, pending int) {
 
 // mapInParallel returns the results for a prefix of items: all of them, unless ctx ends.
 func mapInParallel[T, R any](ctx context.Context, workers int, items []T, f func(T) R) []R {
-	results := make([]R, len(items))
-	var next atomic.Int64
-	var group sync.WaitGroup
-	for range min(cmp.Or(workers, runtime.GOMAXPROCS(0)), len(items)) {
-		group.Go(func() {
-			for ctx.Err() == nil {
-				i := int(next.Add(1)) - 1
-				if i >= len(items) {
-					return
-				}
-				results[i] = f(items[i])
-			}
-		})
-	}
-	group.Wait()
-	return results[:min(int(next.Load()), len(items))]
+	return parallel.Map(ctx, workers, len(items), func(i int) R { return f(items[i]) })
 }
 
 // CalmPlan returns a plan's configuration and its first operations, without faults and with reliable links.
