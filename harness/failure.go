@@ -68,7 +68,7 @@ func (s *Scenario) Confirm(first *Result) (*Failure, error) {
 	case again.DeepHash != third.DeepHash || again.Hash != third.Hash:
 		f.Divergence, err = findDivergence(recording.hashes, comparing.hashes, f.Trace, other.Bytes())
 		if err == nil {
-			comparing.calls.explainDivergence(f.Divergence, func(id sim.NodeID) string { return s.NodeName(first.Plan, id) })
+			comparing.calls.explainDivergence(f.Divergence, func(id sim.NodeID) string { return s.nodeName(first.Plan, id) })
 		}
 	case again.Hash != first.Hash || again.Steps != first.Steps:
 		f.Divergence = &Divergence{Why: fmt.Sprintf("the first run had hash %016x after %d steps, but two replays of its plan had %016x after %d: "+

@@ -9,8 +9,8 @@ import (
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
-// NodeName returns the name that a node has in any run of a plan; see [Run.Name].
-func (s *Scenario) NodeName(p nemesis.Plan, id sim.NodeID) string {
+// nodeName returns the name that a node has in any run of a plan; see [Run.Name].
+func (s *Scenario) nodeName(p nemesis.Plan, id sim.NodeID) string {
 	if name, ok := s.ownNames(p)[id]; ok {
 		return name
 	}

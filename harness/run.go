@@ -274,7 +274,7 @@ func (r *Run) SetRole(role string, id sim.NodeID) {
 
 // Name is what traces call a node: c1, c2, … for the plan's clients, and n1, n2, … for all others that are not in
 // Scenario.Names.
-func (r *Run) Name(id sim.NodeID) string { return r.Scenario.NodeName(r.Plan, id) }
+func (r *Run) Name(id sim.NodeID) string { return r.Scenario.nodeName(r.Plan, id) }
 
 // QuietFrom is the end of the fault phase: everything is healed.
 func (r *Run) QuietFrom() clock.Time { return clock.Time(r.setup.took + r.Plan.Duration) }

@@ -13,6 +13,7 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
 	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/trace"
 )
 
 // Store is an object store, with the requests that it has served.
@@ -45,10 +46,14 @@ type Request struct {
 
 // Stores returns the object stores at a limit.
 func (r *Run) Stores(limit Limit) (stores []Store, last Moment, err error) {
+	if err := r.Resolve(); err != nil {
+		return nil, last, err
+	}
+	header := trace.Header{Names: r.Scenario.NodeNames(r.Plan)}
 	requests := map[sim.NodeID][]Request{}
 	recordRequest := func(step *sim.Step) {
 		if served, ok := sim.Unscoped(step.Payload).(objectstore.Served); ok {
-			requests[step.Node] = append(requests[step.Node], newRequest(step, r.Scenario.NodeName(r.Plan, served.Client), served))
+			requests[step.Node] = append(requests[step.Node], newRequest(step, header.Name(served.Client), served))
 		}
 	}
 	readStores := func(run *harness.Run) {

@@ -89,16 +89,18 @@ func (r *Run) locateError(err error) error {
 
 // NodeNames returns the printable names of the plan's servers and then of its clients: that of node i is at i-1.
 func (r *Run) NodeNames() ([]string, error) {
-	name := func(id sim.NodeID) string { return r.Scenario.NodeName(r.Plan, id) }
+	var header trace.Header
 	if r.Recorded != nil {
-		header := r.Recorded.Header()
-		name = header.Name
-	} else if err := r.Resolve(); err != nil {
-		return nil, err
+		header = r.Recorded.Header()
+	} else {
+		if err := r.Resolve(); err != nil {
+			return nil, err
+		}
+		header.Names = r.Scenario.NodeNames(r.Plan)
 	}
 	names := make([]string, r.Plan.Nodes+r.Plan.Clients)
 	for i := range names {
-		names[i] = logline.Clean(name(sim.NodeID(i + 1)))
+		names[i] = logline.Clean(header.Name(sim.NodeID(i + 1)))
 	}
 	return names, r.planErr
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/trace"
 )
 
 // Limit is where a replay stops. The zero value is the end of the run.
@@ -49,9 +50,10 @@ func replay(s *harness.Scenario, plan nemesis.Plan, limit Limit, w *Watcher) (*S
 		shot = &Snapshot{Moment: Moment{result.Steps, result.Virtual}, Programs: w.Programs()}
 	}
 	shot.Result = result
+	header := trace.Header{Names: s.NodeNames(plan)}
 	for i := range shot.Programs {
 		p := &shot.Programs[i]
-		if p.Name = s.NodeName(plan, p.Node); !p.Ended {
+		if p.Name = header.Name(p.Node); !p.Ended {
 			p.Seen = shot.Moment
 		}
 	}
@@ -70,9 +72,10 @@ type Call struct {
 // TraceCalls replays a plan up to a limit, and reports each write, sync and send with its stack. want may reject a call before its
 // stack is read.
 func TraceCalls(s *harness.Scenario, plan nemesis.Plan, limit Limit, want func(c Call) bool, report func(c Call)) (*Snapshot, error) {
+	header := trace.Header{Names: s.NodeNames(plan)}
 	w := &Watcher{}
 	w.OnCall = func(c Call) {
-		if c.NodeName = s.NodeName(plan, c.Node); want(c) {
+		if c.NodeName = header.Name(c.Node); want(c) {
 			c.Stack = CallStack(w.world.Node(c.Node))
 			report(c)
 		}
