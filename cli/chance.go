@@ -40,8 +40,10 @@ func (r *runner) measureChance(t *trace.Reader, b branching) (*chance.Curve, err
 	}
 	ctx, stop := app.InterruptContext()
 	defer stop()
+	logProgress := r.NewProgressLog()
 	curve, err := verify.Chance(ctx, r.Scenario, r.result, t, budget, verify.Options{
-		Workers: b.workers.Value, Watchdog: r.Watchdog, Progress: countRuns(r.App, "branches", budget),
+		Workers: b.workers.Value, Watchdog: r.Watchdog,
+		Progress: func(runs int) { logProgress("%d of %d branches", runs, budget) },
 	})
 	if err != nil || curve.Runs == 0 {
 		return nil, err

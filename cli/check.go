@@ -90,15 +90,9 @@ Exit codes: 0 valid; 1 invalid or unknown; 2 the file cannot be read or is not a
 			known := collect.Join(histories.Models(), ", ", func(m *histories.Model) string { return m.Name })
 			return fmt.Errorf("check needs --model MODEL; choose one of %s", known)
 		}
-		for _, f := range []struct {
-			given bool
-			flag  string
-		}{
-			{level.Given, "level"}, {initial.Given, "initial"}, {null.Given, "nil"}, {linearizable.Given, "linearizable"}, {fifo.Given, "fifo"},
-			{total.Given, "total"}, {negative.Given, "negative"}, {readToEnd.Given, "read-to-end"}, {atLeastOnce.Given, "at-least-once"},
-		} {
-			if f.given && !slices.Contains(model.Value.Options, f.flag) {
-				return fmt.Errorf("--%s applies to --model %s, not to %s", f.flag, heeding(f.flag), model.Value.Name)
+		for _, flag := range []string{"level", "initial", "nil", "linearizable", "fifo", "total", "negative", "read-to-end", "at-least-once"} {
+			if c.Flags().Changed(flag) && !slices.Contains(model.Value.Options, flag) {
+				return fmt.Errorf("--%s applies to --model %s, not to %s", flag, heeding(flag), model.Value.Name)
 			}
 		}
 		if _, err := wholeNumber(initial.Value); initial.Given && model.Value.Name == "bank" && err != nil {

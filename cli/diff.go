@@ -124,16 +124,14 @@ func (d *differ) compareFiles(a *app.App, paths []string) (err error) {
 func (d *differ) leaveOut(numbers *flags.Option[seeds.Ranges]) error {
 	p := d.Plan
 	p.Faults = nil
-	last := 0 // of the numbers that there are
 	for i, e := range d.Plan.Faults {
 		if n := uint64(i + 1); !slices.ContainsFunc(numbers.Value, func(r seeds.Range) bool { return r.First <= n && n <= r.Last }) {
 			p.Faults = append(p.Faults, e)
 			continue
 		}
 		d.missing = append(d.missing, d.newFault(i, e))
-		last++
 	}
-	if uint64(last) != numbers.Value.Len() {
+	if uint64(len(d.missing)) != numbers.Value.Len() {
 		return fmt.Errorf("--without %s: the plan has only %s", numbers.Text, app.Plural(len(d.Plan.Faults), "fault"))
 	}
 	if err := d.Scenario.Check(p); err != nil {

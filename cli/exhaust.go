@@ -135,9 +135,12 @@ func (e *exhaustive) runSearch(first bool, search func(context.Context, exhaust.
 	defer stop()
 	ctx, cancel := context.WithTimeout(interrupt, cmp.Or(e.spent.Value, nemesis.Forever))
 	defer cancel()
+	logProgress := e.NewProgressLog()
 	res, err := search(ctx, exhaust.Options{
-		Limit: e.limit.Value, First: first, Workers: e.workers.Value,
-		Watchdog: harness.ExitWatchdog(e.Stderr), Progress: e.newProgressLog(),
+		Limit: e.limit.Value, First: first, Workers: e.workers.Value, Watchdog: e.Watchdog,
+		Progress: func(tried, pending int) {
+			logProgress("%s tried, at least %d to go", app.Plural(tried, e.noun), pending)
+		},
 	})
 	if errors.Is(err, exhaust.ErrDiverged) {
 		fmt.Fprintf(e.Stderr, "%s: %s: %v\n", e.Name, e.Scenario.Name, err)
@@ -169,16 +172,6 @@ func (e *exhaustive) runSearch(first bool, search func(context.Context, exhaust.
 		e.Escalate(app.ExitInconclusive)
 	}
 	return e.reportSearch(res, stoppedBy, dir)
-}
-
-func (e *exhaustive) newProgressLog() func(tried, pending int) {
-	start, lines := time.Now(), time.Duration(0)
-	return func(tried, pending int) {
-		if past := time.Since(start); past/app.LineEvery > lines {
-			lines = past / app.LineEvery
-			fmt.Fprintf(e.Stderr, "%s: %s tried, at least %d to go\n", past.Round(time.Second), app.Plural(tried, e.noun), pending)
-		}
-	}
 }
 
 type exhaustiveJSON struct {

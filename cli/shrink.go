@@ -127,13 +127,9 @@ func (s *shrinker) run() error {
 // progress tells how far the search is: a bar on a terminal, and else a line now and then.
 func (s *shrinker) progress() (show func(runs int, smallest *nemesis.Plan), done func()) {
 	if !app.IsTerminal(s.Stderr) {
-		start := time.Now()
-		told := start
+		logProgress := s.NewProgressLog()
 		return func(runs int, smallest *nemesis.Plan) {
-			if now := time.Now(); now.Sub(told) >= app.LineEvery {
-				told = now
-				fmt.Fprintf(s.Stderr, "%s: %d of %d runs; %s\n", now.Sub(start).Round(time.Second), runs, s.budget, planSize(smallest))
-			}
+			logProgress("%d of %d runs; %s", runs, s.budget, planSize(smallest))
 		}, func() {}
 	}
 	bar := progressbar.NewOptions(s.budget, progressbar.OptionSetWriter(s.Stderr), progressbar.OptionSetWidth(30),

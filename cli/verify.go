@@ -149,7 +149,9 @@ func (v *verifier) prepare(scenario string) error {
 func (v *verifier) run(o verify.Options) (err error) {
 	ctx, stop := app.InterruptContext()
 	defer stop()
-	o.Watchdog, o.Progress = v.Watchdog, countRuns(v.App, "runs", 0)
+	logProgress := v.NewProgressLog()
+	o.Progress = func(runs int) { logProgress("%d runs", runs) }
+	o.Watchdog = v.Watchdog
 	if v.report, err = verify.Check(ctx, v.Scenario, v.Plan, o); err != nil {
 		return err
 	}
@@ -177,21 +179,6 @@ func (v *verifier) concernsPlan(o verify.Other) bool {
 func (r *runner) warnIfFragile(file string, b nemesis.Baseline) {
 	if text := verify.DescribeFragility(b, verify.RegressionSchedules(r.Scenario, b)); text != "" {
 		r.Warnf("%s: %s", file, text)
-	}
-}
-
-// countRuns returns a function that reports the progress of slow work now and then. total is 0 if it is unknown.
-func countRuns(a *app.App, noun string, total int) func(runs int) {
-	if total > 0 {
-		noun = fmt.Sprintf("of %d %s", total, noun)
-	}
-	start := time.Now()
-	last := start
-	return func(runs int) {
-		if now := time.Now(); now.Sub(last) >= app.LineEvery {
-			last = now
-			fmt.Fprintf(a.Stderr, "%s: %d %s\n", now.Sub(start).Round(time.Second), runs, noun)
-		}
 	}
 }
 

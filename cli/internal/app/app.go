@@ -118,6 +118,18 @@ const (
 	LineEvery = 15 * time.Second
 )
 
+// NewProgressLog returns a function that prints a line with the elapsed time, unless the last one is more recent than LineEvery.
+func (a *App) NewProgressLog() func(format string, args ...any) {
+	start := time.Now()
+	last := start
+	return func(format string, args ...any) {
+		if now := time.Now(); now.Sub(last) >= LineEvery {
+			last = now
+			fmt.Fprintf(a.Stderr, "%s: %s\n", now.Sub(start).Round(time.Second), fmt.Sprintf(format, args...))
+		}
+	}
+}
+
 // IsTerminal tells whether w is one, or at least a device of characters.
 func IsTerminal(w any) bool {
 	f, ok := w.(*os.File)

@@ -2,6 +2,7 @@
 package findings
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"io"
@@ -84,9 +85,7 @@ func (d *Dir) ReplaceRun(a *app.App, r *harness.Result, k Key) {
 // Write writes a finding, and records an error in d.Err.
 func (d *Dir) Write(path string, f *replay.Finding) {
 	data, err := f.Encode()
-	if err != nil && d.Err == nil {
-		d.Err = err
-	}
+	d.Err = cmp.Or(d.Err, err)
 	d.WriteFile(path, data)
 }
 
