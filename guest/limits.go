@@ -28,6 +28,23 @@ func (l Limits) withDefaults() Limits {
 	}
 }
 
+// The symptoms of exits that seedbed causes. Saved findings have them in their signatures, so they are frozen, unlike the
+// messages in Ended.Why. A # stands for any number.
+const (
+	endlessSymptom = "it computes without a pause, in " // and the stack
+	signalSymptom  = "signal #"
+	memorySymptom  = "it asked for more than # MiB of memory"
+	countSymptom   = "it has more than # " // and the resource
+	burstSymptom   = "it printed more than %s without a pause"
+)
+
+// excessSymptoms are frozen likewise, by the name of the limit.
+var excessSymptoms = map[string]string{
+	"shm":    "it stored more than %s in /dev/shm; if that is intended, raise limits.shm",
+	"disk":   "it stored more than %s on its disk; if that is intended, raise limits.disk",
+	"output": "its output exceeded %s; if that is intended, raise limits.output",
+}
+
 func (l Limits) describeOverflow(o *kernel.Overflow) *exhausted {
 	if o.InMemory {
 		return describeExcess("shm", "it stored more than %s in /dev/shm", l.SharedMemory)
@@ -37,7 +54,8 @@ func (l Limits) describeOverflow(o *kernel.Overflow) *exhausted {
 
 // describeExcess takes the name that a limit has in a cluster spec, and a format for its size.
 func describeExcess(name, format string, limit int64) *exhausted {
-	return &exhausted{name, fmt.Sprintf(format, formatSize(limit)) + "; if that is intended, raise limits." + name}
+	size := formatSize(limit)
+	return &exhausted{name, fmt.Sprintf(format, size) + "; if that is intended, raise limits." + name, fmt.Sprintf(excessSymptoms[name], size)}
 }
 
 func formatSize(bytes int64) string {

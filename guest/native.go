@@ -52,7 +52,7 @@ func OpenRoot(directory string, mounts map[string]string) (*Root, error) {
 const cannotExecute = 127
 
 // runCommand runs a native program until it exits. console may be nil.
-func (n *node) runCommand(e *execution, console Console) Ended {
+func (n *node) runCommand(e *execution, console Console) ending {
 	if n.system == nil {
 		n.system = native.NewSystem(n.machine)
 	}
@@ -60,7 +60,7 @@ func (n *node) runCommand(e *execution, console Console) Ended {
 	n.watchCommand(e, &command)
 	program, err := n.system.Start(command)
 	if err != nil {
-		return Ended{Code: cannotExecute, Why: err.Error()}
+		return ending{Ended: Ended{Code: cannotExecute, Why: err.Error()}}
 	}
 	e.kernel = program.Process()
 	n.machine.RunUntil(func() bool {
@@ -90,25 +90,22 @@ func (n *node) closeSystem() {
 	}
 }
 
-func (e *execution) describeNativeExit(reason error) Ended {
-	const killed = 137
+func (e *execution) describeNativeExit(reason error) ending {
 	switch reason := reason.(type) { //nolint:errorlint // never wrapped
 	case *kernel.Overflow:
 		return e.describeNativeExit(e.options.Limits.describeOverflow(reason))
 	case *exhausted:
-		return Ended{Code: killed, Why: reason.Error(), Exhausted: reason.what}
+		return reason.describeKill("")
 	case *native.LimitError:
-		return Ended{Code: killed, Why: reason.Error(), Exhausted: reason.Resource}
+		used := exhausted{reason.Resource, reason.Error(), countSymptom + reason.Resource}
+		if reason.Resource == "memory" {
+			used.symptom = memorySymptom
+		}
+		return used.describeKill("")
 	case *native.BusyError:
 		shortage.Exit(fmt.Errorf("%s, seed %d: %w", cmp.Or(e.options.Name, e.kernel.ID().String()), engineOf(e.kernel.Env).RootSeed(), reason))
 	case *kernel.Exit:
-		if reason.Signal != 0 {
-			return Ended{Code: reason.Code, Why: reason.Error()}
-		}
-		if reason.Code == 0 {
-			return Ended{}
-		}
-		return Ended{Code: reason.Code, Why: e.why}
+		return e.describeStatus(reason)
 	}
 	panic(reason) // it came from a callback of Options
 }

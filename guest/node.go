@@ -37,7 +37,7 @@ type node struct {
 	running *execution     // nil between two
 	process *process       // nil unless a WebAssembly program runs
 	system  *native.System // nil until a native program starts
-	end     Ended          // of the one before
+	end     ending         // of the one before
 	hooks   *unwind.Hooks
 }
 
@@ -86,7 +86,7 @@ func (n *node) runNode(p *sim.Proc) {
 		}
 		n.running = nil
 		n.process = nil
-		p.Emit(n.end)
+		p.Emit(n.end.Ended)
 		m.FinishSyncs()
 		// A signal may keep a program from learning of the failed sync for which it would have exited.
 		if again < 0 && (!m.WasSignalled() || m.HasFailedSync()) || n.end.Exhausted != "" {
@@ -132,6 +132,9 @@ func HasHeard(n sim.Node, from sim.NodeID) bool {
 	return m != nil && m.HasHeard(from)
 }
 
+// ExitSymptom returns the string that replaces the latest Ended.Why in signatures, or "" if that is not seedbed's wording.
+func (n *node) ExitSymptom() string { return n.end.symptom }
+
 // DirtyPages implements volume.Mapper.
 func (n *node) DirtyPages() []volume.Page {
 	if n.machine == nil {
@@ -153,7 +156,7 @@ type State struct {
 // Inspect implements sim.Inspector.
 func (n *node) Inspect() any {
 	if n.running == nil {
-		return State{Ended: n.end}
+		return State{Ended: n.end.Ended}
 	}
 	k := n.machine
 	return State{Runs: true, Said: n.running.last, Listens: k.ListeningPorts(), Loopback: k.LoopbackPorts()}

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
@@ -64,7 +65,8 @@ func (w *lineWriter) Write(text []byte) (int, error) {
 	g, limit := w.process, w.process.options.Limits.Output
 	g.printed += int64(len(text))
 	if g.printed > limit/2 {
-		w.endProcess(&exhausted{"output", "it printed more than " + formatSize(limit/2) + " without a pause"})
+		size := formatSize(limit / 2)
+		w.endProcess(&exhausted{"output", "it printed more than " + size + " without a pause", fmt.Sprintf(burstSymptom, size)})
 	}
 	for part := range bytes.Lines(text) {
 		if *g.printedInRun+int64(len(w.begun)+len(part)) > limit {

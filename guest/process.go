@@ -32,7 +32,7 @@ type process struct {
 }
 
 // runProgram runs the program on a machine until it exits; start counts earlier starts. console may be nil.
-func (g *process) runProgram(m *kernel.Machine, name string, start int, console Console) Ended {
+func (g *process) runProgram(m *kernel.Machine, name string, start int, console Console) ending {
 	defer g.releaseInstance()
 	s := g.program.snapshot(g.options, name, start)
 	if s.end != nil {
@@ -73,30 +73,41 @@ func (g *process) releaseInstance() {
 	}
 }
 
+// ending is Ended with the part that must enter neither hashes nor traces.
+type ending struct {
+	Ended
+	symptom string // replaces Why in signatures; empty if Why quotes the program or a WebAssembly trap
+}
+
 // describeExit says what the end of a program was.
-func (g *process) describeExit(err error) Ended {
+func (g *process) describeExit(err error) ending {
 	if overflow, ok := errors.AsType[*kernel.Overflow](err); ok {
 		err = g.options.Limits.describeOverflow(overflow)
 	}
 	var exit *kernel.Exit
 	var used *exhausted
 	switch {
+	case errors.Is(err, errEndless):
+		return errEndless.describeKill(g.describeEndless(err))
 	case errors.As(err, &used):
-		why := used.Error()
-		if why == endless {
-			why += g.describeEndless(err)
-		}
-		return Ended{Code: 137, Why: why, Exhausted: used.what}
-	case errors.As(err, &exit) && exit.Signal != 0:
-		return Ended{Code: exit.Code, Why: exit.Error()}
+		return used.describeKill("")
+	case errors.As(err, &exit) && (exit.Signal != 0 || !g.starved):
+		return g.describeStatus(exit)
 	case g.starved:
-		return Ended{Code: 2, Why: fmt.Sprintf("it asked for more than %d MiB of memory", g.memoryLimit()>>20), Exhausted: "memory"}
-	case exit != nil && exit.Code == 0:
-		return Ended{}
-	case exit != nil:
-		return Ended{Code: exit.Code, Why: g.why}
+		why := fmt.Sprintf("it asked for more than %d MiB of memory", g.memoryLimit()>>20)
+		return ending{Ended{Code: 2, Why: why, Exhausted: "memory"}, memorySymptom}
 	}
-	return Ended{Code: 2, Why: cmp.Or(g.why, firstLine(fmt.Sprint(err)))} // Go aborts after it has printed why
+	return ending{Ended: Ended{Code: 2, Why: cmp.Or(g.why, firstLine(fmt.Sprint(err)))}} // Go aborts after it has printed why
+}
+
+func (e *execution) describeStatus(exit *kernel.Exit) ending {
+	switch {
+	case exit.Signal != 0:
+		return ending{Ended{Code: exit.Code, Why: exit.Error()}, signalSymptom}
+	case exit.Code == 0:
+		return ending{}
+	}
+	return ending{Ended: Ended{Code: exit.Code, Why: e.why}}
 }
 
 func firstLine(text string) string {
@@ -107,9 +118,14 @@ func firstLine(text string) string {
 func (g *process) memoryLimit() int64 { return min(cmp.Or(g.options.Memory, MostMemory), MostMemory) }
 
 // exhausted ends a program that uses something up.
-type exhausted struct{ what, text string }
+type exhausted struct{ what, text, symptom string }
 
 func (e *exhausted) Error() string { return e.text }
+
+func (e *exhausted) describeKill(stack string) ending {
+	const killed = 137
+	return ending{Ended{Code: killed, Why: e.text + stack, Exhausted: e.what}, e.symptom + stack}
+}
 
 // maybeEnd ends a program whose node has crashed while it ran: nothing that it does counts any more.
 func (g *process) maybeEnd() {

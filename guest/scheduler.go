@@ -109,11 +109,13 @@ func (g *process) preemptGoroutine() uint32 {
 // endless says what is wrong with a program, before where it is.
 const endless = "it computes without a pause, in "
 
+var errEndless = &exhausted{"calls", endless, endlessSymptom}
+
 // stopEndless ends a program that will not wait again. If its runtime can still be reached, that prints all goroutines first.
 func (g *process) stopEndless() {
 	switch {
 	case g.kernel == nil || g.doomed != 0 && g.turns > g.doomed+dumpTurns:
-		panic(&exhausted{"calls", endless})
+		panic(errEndless)
 	case g.doomed == 0:
 		if g.culprit = g.preemptGoroutine(); g.culprit != 0 {
 			g.doomed = g.turns
@@ -128,5 +130,5 @@ func (g *process) explainExit(exit *kernel.Exit) error {
 		return exit
 	}
 	g.dumped = true
-	return &exhausted{"calls", endless}
+	return errEndless
 }

@@ -47,7 +47,7 @@ type snapshot struct {
 	globals  []uint64
 	attached uint32        // see scheduler.shared
 	clock    time.Duration // the runtime's latest reading
-	end      *Ended        // if the program ends before
+	end      *ending       // if the program ends before
 }
 
 // snapshot returns that of a node's start.

@@ -35,6 +35,7 @@ type operator struct {
 	changed   []*Group  // by its actions so far
 	steps     uint64    // counts progress
 	lastReply string    // what the action under way is waiting for
+	obstacle  string    // replaces lastReply in symptoms
 }
 
 // outcome is the payload of the fault step in which an action ends.
@@ -63,7 +64,7 @@ func (ro *roster) addOperators() harness.Progress {
 				return "no change is under way"
 			}
 			f := o.queue[0]
-			ro.run.Diagnose(harness.Diagnosis{Symptom: f.Action + ": " + symptom.Of(o.lastReply)})
+			ro.run.Diagnose(harness.Diagnosis{Symptom: f.Action + ": " + symptom.Of(o.obstacle)})
 			return fmt.Sprintf("the action %s on %s is not complete: %s", f.Action, ro.run.Name(f.Node), o.lastReply)
 		},
 	}
@@ -221,7 +222,10 @@ func (o *operator) join(action string, n *nodeState) {
 	}
 	// The next change must wait, since the node may still have to bootstrap from the members that it was told of.
 	for !n.ready || n.Group.Ready == (Readiness{}) && !o.runsSteadily(n.ID) {
-		if o.lastReply = n.describeUnready(); n.ends > 0 {
+		o.lastReply = n.describeUnready()
+		o.obstacle = o.lastReply
+		if n.ends > 0 {
+			o.obstacle += lastExitSymptom + n.cause
 			o.lastReply += fmt.Sprintf("; it last exited with code %d: %s", n.last.Code, n.last.Why)
 		}
 		o.lastReply += "\ncommand line: " + n.command
@@ -292,6 +296,7 @@ func (o *operator) askInTurn(action string, n *nodeState) bool {
 		replies += fmt.Sprintf("; %s: %s", o.run.Name(via), symptom.Excerpt(reply))
 	}
 	o.lastReply = replies[len("; "):]
+	o.obstacle = o.lastReply
 	return false
 }
 

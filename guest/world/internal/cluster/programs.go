@@ -20,6 +20,13 @@ import (
 // steady is how long a program must have run to count as one that runs: one that ends at once is started again and again.
 const steady = 3 * time.Second
 
+// Saved findings have these strings in their signatures, so they are frozen, unlike the messages beside which they are used.
+const (
+	crashLoopSymptom = "exit code %d: %s"
+	lastExitSymptom  = "; it last exited with code #: "
+	silentSymptom    = "it printed nothing"
+)
+
 // life is what is known of a node's program.
 type life struct {
 	command string
@@ -29,6 +36,7 @@ type life struct {
 	runs    bool
 	ends    int
 	last    guest.Ended
+	cause   string // replaces last.Why in symptoms
 
 	startSteps []uint64
 	probation  probation
@@ -66,6 +74,7 @@ func watchPrograms(ro *roster, rules *outputRules) harness.Progress {
 		case guest.Ended:
 			l.runs, l.last = false, f
 			l.last.Why = cmp.Or(f.Why, l.said, "it printed nothing")
+			l.cause = symptom.IdentifyExit(r.World.Node(s.Node), f, cmp.Or(l.said, silentSymptom))
 			l.said = ""
 			l.ends++
 			l.recordExit(r, f, rules.diskFailed(s.Node))
@@ -154,7 +163,7 @@ func awaitPrograms(ro *roster) harness.Progress {
 // describeExits diagnoses a program that does not stay up.
 func (ro *roster) describeExits(id sim.NodeID) string {
 	n := ro.node(id)
-	ro.run.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf("exit code %d: %s", n.last.Code, symptom.Of(n.last.Why))})
+	ro.run.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf(crashLoopSymptom, n.last.Code, symptom.Of(n.cause))})
 	return fmt.Sprintf("%s's program%s exited %d times, most recently with code %d: %s\ncommand line: %s",
 		ro.run.Name(id), n.describeVersion(), n.ends, n.last.Code, n.last.Why, n.command)
 }

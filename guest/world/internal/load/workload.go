@@ -118,7 +118,7 @@ type bystander struct {
 }
 
 func startBystander(r *cluster.Run, spec *cluster.Bystander, configure func(id sim.NodeID, o *guest.Options)) *bystander {
-	b := &bystander{run: r, lastLine: "nothing"}
+	b := &bystander{run: r, lastLine: "nothing"} // frozen: it is the symptom of a silent program
 	b.id = r.StartBystander(spec, func(id sim.NodeID, o *guest.Options) {
 		configure(id, o)
 		tapOutput(o, func(_ sim.Env, line string) {
@@ -138,7 +138,7 @@ func (b *bystander) watchExit(handle func(end guest.Ended)) {
 }
 
 func (b *bystander) diagnoseExit(end guest.Ended) string {
-	return fmt.Sprintf("it exited with code %d after printing: %s", end.Code, symptom.DiagnoseExit(b.run.Run, end, &b.panics, b.lastLine))
+	return fmt.Sprintf("it exited with code %d after printing: %s", end.Code, symptom.DiagnoseExit(b.run.Run, b.id, end, &b.panics, b.lastLine))
 }
 
 // tapOutput has read see each line of a program before the cluster's rules do.

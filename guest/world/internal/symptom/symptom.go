@@ -12,6 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 var (
@@ -76,7 +77,7 @@ func (l *PanicLog) TakePanic(end guest.Ended) *Panic {
 	case end.Code != 2 || end.Exhausted != "":
 	case slices.ContainsFunc(lines, goroutineHeader.MatchString), len(lines) == 1 && BeginsPanic(lines[0]):
 		return &Panic{panicStart.FindStringSubmatch(lines[0])[1], strings.Trim(strings.Join(lines[1:], "\n"), "\n")}
-	case strings.HasPrefix(end.Why, "wasm error: "): // what would be a segmentation fault on Linux
+	case strings.HasPrefix(end.Why, "wasm error: "): // wazero's text for what would be a segmentation fault on Linux
 		return &Panic{Message: "fatal error: " + end.Why}
 	}
 	return nil
@@ -135,13 +136,21 @@ func isRuntime(function string) bool {
 	})
 }
 
+// IdentifyExit returns the line from which [Of] derives the symptom of an exit that has just occurred on a node of package guest:
+// a frozen string if seedbed has ended the program, and otherwise the program's own words.
+func IdentifyExit(node sim.Node, end guest.Ended, lastLine string) string {
+	if n, ok := node.(interface{ ExitSymptom() string }); ok && n.ExitSymptom() != "" {
+		return n.ExitSymptom()
+	}
+	return cmp.Or(end.Why, lastLine)
+}
+
 // DiagnoseExit diagnoses the failure of a program that is no server, and returns the line that tells why it ended.
-func DiagnoseExit(r *harness.Run, end guest.Ended, panics *PanicLog, lastLine string) string {
+func DiagnoseExit(r *harness.Run, id sim.NodeID, end guest.Ended, panics *PanicLog, lastLine string) string {
 	if p := panics.TakePanic(end); p != nil {
 		r.Diagnose(p.Diagnosis())
 		return p.Message
 	}
-	why := cmp.Or(end.Why, lastLine)
-	r.Diagnose(harness.Diagnosis{Symptom: Of(why), Endless: end.IsEndless()})
-	return why
+	r.Diagnose(harness.Diagnosis{Symptom: Of(IdentifyExit(r.World.Node(id), end, lastLine)), Endless: end.IsEndless()})
+	return cmp.Or(end.Why, lastLine)
 }
