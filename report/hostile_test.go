@@ -344,6 +344,7 @@ func TestServedPageInBrowser(t *testing.T) {
 	p.until("document.querySelectorAll('.curves canvas').length >= 4")
 	require.Contains(t, p.text(".curves"), "latency")
 	steps := all(t, r)
+	p.sameOperations(steps)
 	p.choose(100)
 	p.until("document.querySelector('#step').textContent.includes('100')")
 	require.Equal(t, uint64(len(steps)), eval[uint64](p, "seedbed.run.indexed"))

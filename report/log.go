@@ -5,6 +5,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
+	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
@@ -18,10 +19,19 @@ type pageStep struct {
 // specName matches the scenario of a cluster spec, whose programs may start late.
 var specName = regexp.MustCompile(`(?i)\.ya?ml(@|$)`)
 
-// encodeEvents returns pageSteps by their numbers as compressed JSON, or nil if no real program runs.
-func encodeEvents(t *trace.Reader) ([]byte, error) {
-	if !specName.MatchString(t.Header().Scenario) && !event.HasPrograms(t) {
-		return nil, nil
+// pageEvents is what the page needs before it shows a run.
+type pageEvents struct {
+	Violated bool                `json:"violated"`
+	Programs map[uint64]pageStep `json:"programs,omitzero"` // by step; nil if no real program runs
+	// Operations is nil for a served run, which may be too long to read at once: its page requests them frame by frame.
+	Operations map[uint64]pageOperation `json:"operations"`
+}
+
+// encodeEvents returns pageEvents as compressed JSON.
+func encodeEvents(t *trace.Reader, operations map[uint64]pageOperation) ([]byte, error) {
+	h := t.Header()
+	if !specName.MatchString(h.Scenario) && !event.HasPrograms(t) {
+		return compressJSON(pageEvents{h.Violated(), nil, operations})
 	}
 	steps := map[uint64]pageStep{}
 	for e, err := range event.Read(t) {
@@ -39,5 +49,28 @@ func encodeEvents(t *trace.Reader) ([]byte, error) {
 			steps[e.N] = s
 		}
 	}
-	return compressJSON(steps)
+	return compressJSON(pageEvents{h.Violated(), steps, operations})
+}
+
+// pageOperation is the invocation or the return of a client's operation.
+type pageOperation struct {
+	ID      string `json:"id"`                // "#12"
+	Text    string `json:"text"`              // its input or its output
+	Outcome string `json:"outcome,omitempty"` // of a return
+}
+
+// listOperations returns the invocations and returns among the steps first to last, by step.
+func listOperations(t *trace.Reader, first, last uint64) (map[uint64]pageOperation, error) {
+	operations := map[uint64]pageOperation{}
+	for s, err := range t.Window(first, last) {
+		switch id, input := s.Operation(); {
+		case err != nil:
+			return nil, err
+		case s.Kind == sim.KindInvoke:
+			operations[s.N] = pageOperation{ID: id, Text: input}
+		case s.Kind == sim.KindReturn:
+			operations[s.N] = pageOperation{id, s.Return().Output, s.Return().Outcome.String()}
+		}
+	}
+	return operations, nil
 }

@@ -120,7 +120,7 @@ func TestPageHasTheConesOfGo(t *testing.T) {
 	p.sameCones(opened(t, file.Bytes()), numbers)
 }
 
-// sameOperations compares page/steptext.js with trace/steptext.go.
+// sameOperations compares the page's operations with those of the trace.
 func (p *tab) sameOperations(steps []trace.Step) {
 	p.Helper()
 	want := map[string][3]string{}
@@ -133,7 +133,7 @@ func (p *tab) sameOperations(steps []trace.Step) {
 		}
 	}
 	require.Equal(p, want, evalLarge[map[string][3]string](p,
-		`Object.fromEntries(seedbed.run.operations.map(op => ["#" + op.id, [op.input, op.outcome, op.output]]))`))
+		`Object.fromEntries(seedbed.run.operations.map(op => [op.id, [op.input, op.outcome, op.output]]))`))
 }
 
 // sameCones compares what the page holds for the causal past of steps with what Go does.

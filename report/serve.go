@@ -3,6 +3,7 @@ package report
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -16,7 +17,8 @@ import (
 
 // Handler serves a page at "/", its trace, of size bytes, by ranges at "/trace", and at "/story" the story, which is made
 // once somebody asks for it, since that takes long where a run is long. At "/value?of=4711" is where a value comes from, as Trail
-// tells it, and at "/traffic" and "/events" are the messages and events of real programs. Nothing else is there.
+// tells it, and at "/traffic", "/events" and "/operations?steps=1-500" are its messages, events and client operations.
+// Nothing else is there.
 //
 // It answers only to requests for the host it listens at, and to none that another page has made: so no name that leads here, and
 // no page that is open beside this one, gets at the trace.
@@ -41,7 +43,16 @@ func Handler(file io.ReaderAt, size int64, about About, host string) (http.Handl
 		writeJSON(w, text, err)
 	})
 	mux.HandleFunc("GET /traffic", servePart(file, size, encodeTraffic))
-	mux.HandleFunc("GET /events", servePart(file, size, encodeEvents))
+	mux.HandleFunc("GET /events", servePart(file, size, func(t *trace.Reader) ([]byte, error) { return encodeEvents(t, nil) }))
+	mux.HandleFunc("GET /operations", func(w http.ResponseWriter, r *http.Request) {
+		var first, last uint64
+		if _, err := fmt.Sscanf(r.URL.Query().Get("steps"), "%d-%d", &first, &last); err != nil {
+			http.Error(w, "steps must be a range, such as 1-500", http.StatusBadRequest)
+			return
+		}
+		text, err := traceJSON(file, size, func(t *trace.Reader) (map[uint64]pageOperation, error) { return listOperations(t, first, last) })
+		writeJSON(w, text, err)
+	})
 	mux.HandleFunc("GET /value", func(w http.ResponseWriter, r *http.Request) {
 		text, err := traceJSON(file, size, func(t *trace.Reader) (v Value, err error) {
 			v.Value = r.URL.Query().Get("of")

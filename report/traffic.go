@@ -92,9 +92,11 @@ func splitTrace(file []byte) (steps, traffic, events []byte, err error) {
 		return file, nil, nil, nil
 	}
 	traffic, trafficErr := encodeTraffic(t)
-	events, eventsErr := encodeEvents(t)
+	first, last := t.Steps()
+	operations, operationsErr := listOperations(t, first, last)
+	events, eventsErr := encodeEvents(t, operations)
 	steps, err = trace.StripPackets(file)
-	return steps, traffic, events, cmp.Or(trafficErr, eventsErr, err)
+	return steps, traffic, events, cmp.Or(trafficErr, operationsErr, eventsErr, err)
 }
 
 // servePart answers with a part of a page, which it encodes at the first request.

@@ -9,8 +9,8 @@ import (
 )
 
 // These parts of a trace's text belong to the file format. Package harness prints the verdict, and checkers the property;
-// steptext_test.go checks each against its parser. The fault markers are those of traces without typed events. The HTML report has its
-// own copy of two parsers, report/page/steptext.js, which a test compares with these.
+// steptext_test.go checks each against its parser. The fault markers are those of traces without typed events. No other package may
+// parse them, and the HTML report gets the parsed values.
 const (
 	healedPrefix   = "Healed "     // precedes the fault that a step heals
 	mootSeparator  = " is moot: "  // precedes the reason why a step had no effect

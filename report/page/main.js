@@ -1,9 +1,8 @@
 import {Trace} from "./trace.js";
-import {source, story, loadPart} from "./source.js";
+import {source, fetchJSON, loadPart} from "./source.js";
 import {Asked} from "./asked.js";
 import {Run} from "./run.js";
 import {loadTraffic} from "./traffic.js";
-import {violated} from "./steptext.js";
 import {View} from "./view.js";
 import {pacer} from "./tasks.js";
 import {el, shown, clip, headline} from "./text.js";
@@ -66,11 +65,14 @@ async function start() {
 async function open(about, n, pair) {
 	const suffix = n === 0 ? "" : "2", part = id => $(id + suffix);
 	const asked = new Asked(location.search), trace = await Trace.open(await source(about), asked.from, asked.to);
-	const run = new Run(trace, await loadTraffic(about, trace)), view = new View(trace, run, about);
+	const events = await loadPart(about, "events");
+	if (!events) throw new Error("the trace is corrupt");
+	trace.header.violated = events.violated;
+	const run = new Run(trace, await loadTraffic(about, trace), events.operations), view = new View(trace, run, about);
 	view.part = asked.ends(trace);
-	if (violated(trace.header)) view.story = about.served && !about.story ? story() : Promise.resolve(about.story ?? []);
+	if (events.violated) view.story = about.served && !about.story ? fetchJSON("story") : Promise.resolve(about.story ?? []);
 	note(asked.trouble(trace.file));
-	view.programEvents = await loadPart(about, "events"); // undefined for models
+	view.programEvents = events.programs; // undefined for models
 	view.suffix = suffix;
 	view.pair = pair;
 	view.failed = fail;
@@ -129,7 +131,7 @@ function title(h, about) {
 	const verdict = $("verdict"), missing = about.missing?.map(f => `${f.number}  ${f.fault}`).join(", ");
 	$("title").replaceChildren(shown(h.scenario || "a run", 80), " ", el("small", {}, "seed " + shown(h.seed, 30) + (missing ? `, with and without ${clip(missing, 80)}` : "")));
 	if (about.sides) return; // each run says its own
-	verdict.textContent = shown(h.property ? `${violated(h) ? "" : "undecided: "}${h.property}: ${clip(headline(h.detail ?? ""), 600)}` : headline(h.verdict ?? ""), 900);
+	verdict.textContent = shown(h.property ? `${h.violated ? "" : "undecided: "}${h.property}: ${clip(headline(h.detail ?? ""), 600)}` : headline(h.verdict ?? ""), 900);
 	verdict.title = shown(headline(h.verdict ?? ""), 600);
 	verdict.className = h.property ? "bad" : h.verdict === "valid" ? "good" : "";
 }

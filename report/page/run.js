@@ -3,17 +3,17 @@
 
 import {duration} from "./text.js";
 import {Logs} from "./logs.js";
-import {parseReturn, splitOperation, violated} from "./steptext.js";
+import {fetchJSON} from "./source.js";
 
 // The kinds of steps, as in trace.kinds.
 export const K = {deliver: 1, drop: 2, timer: 3, boot: 4, crash: 5, pause: 6, resume: 7, sync: 8, fact: 9, fault: 10, invoke: 11, return: 12};
 
 const blockSize = 1024; // steps
-const heard = new Set([K.fact, K.invoke, K.return]);
+const heard = new Set([K.fact]);
 
 // Run is that. Steps are told by index: that of step n is n - first.
 export class Run {
-	constructor(trace, traffic) {
+	constructor(trace, traffic, embedded) {
 		this.trace = trace;
 		this.traffic = traffic;     // the messages of real programs; undefined for models
 		this.columns = trace.columns;
@@ -32,8 +32,9 @@ export class Run {
 		this.factNames = [""];
 		this.marks = {faults: [], life: []}; // indexes
 		this.operations = [];
+		this.embedded = embedded;   // invocations and returns by step number; null if they are served
 		this.open = new Map();
-		this.notes = [];            // texts of facts and operations that are not in yet
+		this.notes = [];            // roles that are not in yet
 		this.plan = plan(trace.header.plan);
 		this.faults = faults(this.plan, id => trace.name(id));
 		this.words = compile(trace.header.words);
@@ -47,9 +48,9 @@ export class Run {
 	// load reads all frames, in order. It awaits pause between them, after it has called progress.
 	async load(pause, progress) {
 		for (let i = 0; i < this.trace.frames.length; i++) {
-			await this.trace.load(i, heard, (s, text) => this.hear(s.n, s.kind, s.node, text));
-			const f = this.trace.frames[i];
-			this.index(f.first + f.steps - this.first);
+			const f = this.trace.frames[i], requested = this.embedded ?? fetchJSON(`operations?steps=${f.first}-${f.first + f.steps - 1}`);
+			const [operations] = await Promise.all([requested, this.trace.load(i, heard, (s, text) => this.hear(s.n, s.node, text))]);
+			this.index(f.first + f.steps - this.first, operations);
 			progress();
 			await pause();
 		}
@@ -57,15 +58,11 @@ export class Run {
 		progress();
 	}
 
-	hear(n, kind, node, text) {
-		if (kind === K.fact) {
-			this.fact[n - this.first] = this.factOf(text);
-			const role = this.words.roles.find(r => r.match.test(text));
-			if (role) this.notes.push({at: n - this.first, role: role.role});
-			this.logs.hear(n - this.first, node, text);
-		} else {
-			this.notes.push({at: n - this.first, text});
-		}
+	hear(n, node, text) {
+		this.fact[n - this.first] = this.factOf(text);
+		const role = this.words.roles.find(r => r.match.test(text));
+		if (role) this.notes.push({at: n - this.first, role: role.role});
+		this.logs.hear(n - this.first, node, text);
 	}
 
 	// factOf numbers what facts state: what stands before their fields. What is beyond 255 is the first.
@@ -102,7 +99,7 @@ export class Run {
 	}
 
 	// index takes in the steps before the index end.
-	index(end) {
+	index(end, operations) {
 		const {kind, node, peer, cause, packet, life, sent} = this.columns;
 		let note = 0;
 		for (let i = this.indexed; i < end; i++) {
@@ -138,9 +135,12 @@ export class Run {
 			case K.resume:
 				this.live(of, "up", i, life[i]);
 				break;
-			case K.fact: case K.sync: case K.invoke: case K.return:
+			case K.invoke: case K.return:
+				this.addOperation(p, i, k, operations[i + this.first]);
+				break;
+			case K.fact:
 				for (; note < this.notes.length && this.notes[note].at <= i; note++) {
-					if (this.notes[note].at === i) this.note(of, p, i, k, this.notes[note]);
+					if (this.notes[note].at === i) this.play(of, i, this.notes[note].role);
 				}
 			}
 		}
@@ -197,12 +197,7 @@ export class Run {
 		if (role !== "") of.roles.push({role, from: i, to: -1});
 	}
 
-	note(of, p, i, k, note) {
-		if (k === K.fact) {
-			this.play(of, i, note.role);
-			return;
-		}
-		const {id = "?" + p, text} = splitOperation(note.text);
+	addOperation(p, i, k, {id, text, outcome}) {
 		if (k === K.invoke) {
 			const op = {id, place: p, from: i, to: -1, input: text, outcome: "pending", output: ""};
 			this.operations.push(op);
@@ -212,7 +207,7 @@ export class Run {
 		const op = this.open.get(id);
 		if (!op) return;
 		this.open.delete(id);
-		Object.assign(op, {to: i}, parseReturn(text));
+		Object.assign(op, {to: i, outcome, output: text});
 	}
 
 	// state is that of the life that place p has at index i; undefined before the first.
@@ -343,7 +338,7 @@ class Indexes {
 // violation is where it was seen: an index, or -1 for when all was over; undefined if there is none in sight.
 function violation(trace) {
 	const h = trace.header, end = trace.last === trace.file.last;
-	if (!violated(h)) return undefined;
+	if (!h.violated) return undefined;
 	if (!h.step) return end ? {at: -1, node: h.node || 0} : undefined;
 	return h.step >= trace.first && h.step <= trace.last ? {at: h.step - trace.first, node: h.node || 0} : undefined;
 }

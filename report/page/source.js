@@ -9,9 +9,9 @@ export async function source(about) {
 	return {size: b.length, bytes: (from, to) => b.subarray(from, to)};
 }
 
-// story is that of a run which is served.
-export async function story() {
-	const r = await fetch("story");
+// fetchJSON requests a part of a run that is served.
+export async function fetchJSON(url) {
+	const r = await fetch(url);
 	if (!r.ok) throw new Error(await r.text());
 	return r.json();
 }

@@ -1,6 +1,5 @@
 // What came of the run: the violation, its story, and how to repeat it.
 
-import {violated} from "./steptext.js";
 import {chart} from "./chance.js";
 import {said, valued} from "./query.js";
 import {el, duration, span, time, grouped, count, shown, lines} from "./text.js";
@@ -9,7 +8,7 @@ export function mount(root, trace, view) {
 	const h = trace.header, {run, about} = view, p = run.plan;
 	root.classList.add("prose");
 	if (h.property) {
-		root.append(el("h2", {class: "bad"}, violated(h) ? "Violated: " : "Undecided: ", shown(h.property, 1000)),
+		root.append(el("h2", {class: "bad"}, h.violated ? "Violated: " : "Undecided: ", shown(h.property, 1000)),
 			h.step ? el("p", {}, "Detected at ", run.violation ? stepLink(view, h.step) : el("a", {href: `?to=${h.step}`}, `step ${grouped(h.step)}`), h.node ? `, of ${shown(trace.name(h.node), 60)}` : "", ".") : el("p", {}, "Detected after the run ended."),
 			...detail(h.detail ?? ""));
 	} else {
@@ -51,7 +50,7 @@ function faults(view) {
 		el("button", {type: "button", class: "link", click: () => view.chooseFault(k)}, time(f.at)), " ", shown(`${f.kind} ${f.said}`, 300),
 		f.until === f.at ? "" : Number.isFinite(f.until) ? `, for ${span(f.until - f.at)}` : ", forever"));
 	const markLater = () => {
-		if (!run.complete || !run.violation || !violated(view.trace.header)) return;
+		if (!run.complete || !run.violation || !view.trace.header.violated) return;
 		const last = Math.max(run.culprit(), ...run.witnesses().map(op => op.to)), at = view.trace.columns.at[last];
 		for (const [k, item] of items.entries()) {
 			if (run.faults[k].at <= at || item.classList.contains("quiet")) continue;
