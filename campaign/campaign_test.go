@@ -143,6 +143,7 @@ func TestBadCampaigns(t *testing.T) {
 		{"raft/kv --tls-cert cert.pem --tls-key key.pem", "--tls-cert cert.pem, --tls-key key.pem: open cert.pem: no such file"},
 		{"raft/kv --workers 0 --ledger mysql://x", `--ledger: "mysql" is not a database URL; use postgres://HOST/NAME or sqlite:FILE`},
 		{"raft/kv --nats nats://user:secret@127.0.0.1:1", "nats://127.0.0.1:1 cannot be reached: nats: no servers available for connection"},
+		{"status --out none", "no campaign has run in none; name its directory with --dir, or its server with --nats"},
 		{"status --dir none", "no campaign has run in none; name its directory with --dir, or its server with --nats"},
 		{"issue", "issue takes the ID of one finding; campaign findings lists them"},
 		{"issue x", `there is no finding "x"; campaign findings lists them`},

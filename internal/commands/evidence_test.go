@@ -35,7 +35,7 @@ func TestTestsPassOnlyWithEvidence(t *testing.T) {
 	} {
 		var output strings.Builder
 		file := filepath.Join(t.TempDir(), "junit.xml")
-		code, err := runTest(append(strings.Split(c.args, ","), "./testdata/hollow", "--junit", file), &output, &output)
+		code, err := runTest(append(strings.Split(c.args, ","), "./testdata/hollow", "--out", file), &output, &output)
 		require.NoError(t, err, c.args)
 		assert.Equal(t, c.code, code, "%s: %s", c.args, &output)
 		assert.Contains(t, output.String(), c.output, c.args)
