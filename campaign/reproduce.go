@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/frontend/results"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
@@ -75,7 +76,7 @@ func (w workbench) verifyFix(ctx context.Context, e *Entry, saved []byte) (*repr
 		return nil, err
 	}
 	if plan.Baseline.Property == "" {
-		plan.Baseline = parseSignature(e.Signature)
+		plan.Baseline = event.DecodeSignature(e.Signature)
 	}
 	if plan.Baseline.Property == "" { // the run was undecided, and now has a verdict
 		return nil, nil
@@ -108,16 +109,6 @@ func (w workbench) verifyFix(ctx context.Context, e *Entry, saved []byte) (*repr
 	}
 	w.shrinkPlan(ctx)
 	return w.recordRun(ctx, e.Signature)
-}
-
-// parseSignature returns the failure of a stored signature, or the zero Baseline for that of an undecided run.
-func parseSignature(signature string) nemesis.Baseline {
-	quantifier, rest, _ := strings.Cut(signature, " ")
-	name, err := strconv.QuotedPrefix(rest)
-	if err != nil {
-		return nemesis.Baseline{}
-	}
-	return nemesis.Baseline{Property: quantifier + " " + name, Symptom: strings.TrimPrefix(rest[len(name):], ": ")}
 }
 
 // workbench is a temporary directory with the files of one finding. Commands do not run in it, but in the campaign's

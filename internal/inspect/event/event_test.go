@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/internal/inspect/event"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -150,4 +151,20 @@ func TestDamagedRecordsAreAnError(t *testing.T) {
 		last = err
 	}
 	assert.ErrorContains(t, last, "trace is corrupt in the events from step 1")
+}
+
+// The strings are those of released traces and findings.
+func TestStoredStringsAreDecoded(t *testing.T) {
+	assert.Equal(t, unwind.Stack{{File: "file.go", Line: 7}, {File: "wal.go", Line: 41}}, event.DecodeSite("file.go:7 ← wal.go:41"))
+
+	cited := event.Citation{Step: 12, Text: "c1 produces v1"}
+	assert.Equal(t, "\n  step 12: c1 produces v1", cited.Encode())
+	assert.Equal(t, []event.Citation{cited}, event.DecodeCitations("lost at  step 3: v1"+cited.Encode()+"\n  (and 2 more)"))
+
+	assert.Equal(t, nemesis.Baseline{Property: `always "a: b"`, Symptom: "key #: lost"}, event.DecodeSignature(`always "a: b": key #: lost`))
+	assert.Zero(t, event.DecodeSignature(`unknown: always "a"`))
+
+	const symptom = "panic in main.put (main.go:9), stack 0badf00d"
+	assert.True(t, event.IsSameSymptom(symptom, "panic in main.put (main.go:12), stack 12345678"))
+	assert.False(t, event.IsSameSymptom(symptom, "panic in main.get (main.go:9), stack 0badf00d"))
 }

@@ -1,17 +1,21 @@
 package event
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
+	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
-// This file decodes what releases without typed records wrote. Its patterns must not follow a later change of wording.
+// This file decodes what releases without typed records wrote, and the values that released formats store as strings: call
+// sites, citations and signatures. Its patterns must not follow a later change of wording.
 
 // stringPattern captures a word, or a quoted string whose end the trace may have cut.
 const stringPattern = `("(?:[^"\\]|\\.)*"?|[^ }]*)`
@@ -58,6 +62,55 @@ func decodeFault(text string, h *trace.Header) *Fault {
 func decodeFile(text string) *fileop.Event {
 	file, _ := fileop.Parse(text) // zero if the trace has cut the text
 	return &file
+}
+
+// DecodeSite returns the calls of a fileop.Event.Site, innermost first and without function names.
+func DecodeSite(site string) (calls unwind.Stack) {
+	for position := range strings.SplitSeq(site, " ← ") {
+		if i := strings.LastIndexByte(position, ':'); i > 0 {
+			line, _ := strconv.Atoi(position[i+1:]) // 0 stands for an unknown line
+			calls = append(calls, unwind.Frame{File: position[:i], Line: line})
+		}
+	}
+	return calls
+}
+
+// Citation is a step that a check lists as its evidence in the detail of a violation.
+type Citation struct {
+	Step uint64
+	Text string // one line
+}
+
+// Encode returns the line to append to the detail.
+func (c Citation) Encode() string { return fmt.Sprintf("\n  step %d: %s", c.Step, c.Text) }
+
+var citationText = regexp.MustCompile(`(?m)^  step (\d{1,18}): (.+)$`)
+
+// DecodeCitations returns the citations in the detail of a violation.
+func DecodeCitations(detail string) (list []Citation) {
+	for _, m := range citationText.FindAllStringSubmatch(detail, -1) {
+		step, _ := strconv.ParseUint(m[1], 10, 64) // the pattern admits only numbers
+		list = append(list, Citation{step, m[2]})
+	}
+	return list
+}
+
+// DecodeSignature returns the failure of a stored signature, or the zero Baseline for that of an undecided run.
+func DecodeSignature(signature string) nemesis.Baseline {
+	quantifier, rest, _ := strings.Cut(signature, " ")
+	name, err := strconv.QuotedPrefix(rest)
+	if err != nil {
+		return nemesis.Baseline{}
+	}
+	return nemesis.Baseline{Property: quantifier + " " + name, Symptom: strings.TrimPrefix(rest[len(name):], ": ")}
+}
+
+// panicPosition is the part of a panic's symptom that changes when a line is added above the panic or one of its callers.
+var panicPosition = regexp.MustCompile(`:\d+\)|, stack [0-9a-f]+$`)
+
+// IsSameSymptom compares symptoms from two builds of a program.
+func IsSameSymptom(a, b string) bool {
+	return panicPosition.ReplaceAllString(a, "") == panicPosition.ReplaceAllString(b, "")
 }
 
 // findNode returns sim.Nobody for a word that names no node.

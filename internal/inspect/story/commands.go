@@ -47,8 +47,8 @@ func (r *run) suggestCommands(in Input, events []Event) (list []report.Command) 
 	} else {
 		add("full stacks", "stacks", "--step "+formatNumber(r.end))
 	}
-	if file, isFile := strings.CutPrefix(in.Source, "--plan "); isFile && r.plan.isShrunk() {
-		return append(list, report.Command{For: "after a fix", Line: in.Program + " verify " + file})
+	if in.File != "" && r.plan.isShrunk() {
+		return append(list, report.Command{For: "after a fix", Line: in.Program + " verify " + quote(in.File)})
 	}
 	add("a smaller plan", "shrink", "")
 	return list

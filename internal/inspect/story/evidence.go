@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
@@ -107,7 +108,7 @@ func (r *logReader) findFileStack(node string, f *fileop.Event) unwind.Stack {
 		}
 	}
 	if stack == nil {
-		return parseSite(f.Site)
+		return event.DecodeSite(f.Site)
 	}
 	return stack
 }
@@ -123,9 +124,10 @@ func findStackAt(node sim.Node, site string) unwind.Stack {
 	if p == nil {
 		return nil
 	}
+	calls := event.DecodeSite(site)
 	isAtSite := func(s unwind.Stack) bool {
-		return !slices.ContainsFunc(strings.Split(site, siteSeparator), func(position string) bool {
-			return !slices.ContainsFunc(s, func(f unwind.Frame) bool { return f.Position() == position })
+		return !slices.ContainsFunc(calls, func(call unwind.Frame) bool {
+			return !slices.ContainsFunc(s, func(f unwind.Frame) bool { return f.Position() == call.Position() })
 		})
 	}
 	if s := p.CallStack(); isAtSite(s) {
@@ -137,18 +139,6 @@ func findStackAt(node sim.Node, site string) unwind.Stack {
 		}
 	}
 	return nil
-}
-
-const siteSeparator = " ← "
-
-func parseSite(site string) (s unwind.Stack) {
-	for position := range strings.SplitSeq(site, siteSeparator) {
-		if i := strings.LastIndexByte(position, ':'); i > 0 {
-			line, _ := strconv.Atoi(position[i+1:])
-			s = append(s, unwind.Frame{File: position[:i], Line: line})
-		}
-	}
-	return s
 }
 
 // isQuoted reports whether the detail of a violation quotes a line.

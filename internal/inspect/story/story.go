@@ -91,6 +91,7 @@ type Input struct {
 	Chance   *chance.Curve // may be nil
 	// Program and Source complete the commands that the story suggests: "seedbed" and "--plan bug.json". Without them it suggests none.
 	Program, Source string
+	File            string // that Source names; empty for a seed
 }
 
 // Applies reports whether a trace is that of a violation by real programs.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/search/perturb"
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
@@ -107,7 +108,7 @@ func (c *checker) runSchedules(ctx context.Context) error {
 		return cmp.Or(err, ctx.Err())
 	}
 	r := &Report{Before: p.Baseline, Now: selectFailure(p.Baseline, o.Match, results), Missed: findAlwaysMissed(results), idle: idle}
-	if r.Now.Property != r.Before.Property || r.Before.Symptom != "" && !sameSymptom(r.Now.Symptom, r.Before.Symptom) {
+	if r.Now.Property != r.Before.Property || r.Before.Symptom != "" && !event.IsSameSymptom(r.Now.Symptom, r.Before.Symptom) {
 		r.Before = nemesis.Baseline{}
 	}
 	r.Now.Digest, r.Now.Schedules, r.Now.Jitter = s.Digest, len(results)-1, o.Jitter
@@ -181,14 +182,7 @@ func selectFailure(recorded nemesis.Baseline, match *regexp.Regexp, results []*h
 
 // Matches reports whether a run has a baseline's failure. Earlier releases recorded no symptom, so an empty one matches any.
 func Matches(b nemesis.Baseline, r *harness.Result) bool {
-	return r.Verdict == checkers.Invalid && b.Property != "" && r.Property == b.Property && (b.Symptom == "" || sameSymptom(r.Symptom, b.Symptom))
-}
-
-// position is the part of a panic's symptom that changes when a line is added above the panic or one of its callers.
-var position = regexp.MustCompile(`:\d+\)|, stack [0-9a-f]+$`)
-
-func sameSymptom(a, b string) bool {
-	return position.ReplaceAllString(a, "") == position.ReplaceAllString(b, "")
+	return r.Verdict == checkers.Invalid && b.Property != "" && r.Property == b.Property && (b.Symptom == "" || event.IsSameSymptom(r.Symptom, b.Symptom))
 }
 
 func (r *Report) addOther(m Method, res *harness.Result, runs int) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 )
 
@@ -39,8 +40,8 @@ func (p *pipeline) describeRewind(key commitStream, previous, latest hop) string
 	text := fmt.Sprintf("%s commits %v@%d after offset %d, in generation %d of the group %s",
 		name(latest.client), key.partition, latest.end, previous.end, key.generation, p.Group)
 	for _, h := range []hop{previous, latest} {
-		text += fmt.Sprintf("\n  step %d: %s sends OffsetCommit (%v@%d) to %s%s",
-			h.step, name(h.client), key.partition, h.end, name(h.broker), h.describeDisruption())
+		request := fmt.Sprintf("%s sends OffsetCommit (%v@%d) to %s%s", name(h.client), key.partition, h.end, name(h.broker), h.describeDisruption())
+		text += event.Citation{Step: h.step, Text: request}.Encode()
 	}
 	return text
 }

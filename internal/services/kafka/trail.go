@@ -8,6 +8,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -149,7 +150,7 @@ func (p *pipeline) formatTrail(items ...*item) string {
 		}
 		w = slices.Delete(w, i, i+1)
 	}
-	text := "\n  " + collect.Join(w, "\n  ", waypoint.String)
+	text := collect.Join(w, "", func(p waypoint) string { return event.Citation{Step: p.step, Text: p.text}.Encode() })
 	if omitted > 0 {
 		text += fmt.Sprintf("\n  (and %d more)", omitted)
 	}
