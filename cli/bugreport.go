@@ -56,7 +56,7 @@ Exit codes: 0 the report was written; 2 the run has no violation.`,
 }
 
 func (r *runner) makeBugReport(b branching) (*bugreport.Report, error) {
-	t, result, err := r.Record()
+	t, result, err := r.Record(0)
 	if err != nil {
 		return nil, err
 	}

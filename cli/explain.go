@@ -22,7 +22,7 @@ import (
 
 func explainCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "explain RUN [--value V] [--branches N] [--report FILE] [--out FILE] [--json]",
+		Use:   "explain RUN [--value V [--step K]] [--branches N] [--report FILE] [--out FILE] [--json]",
 		Short: "Explain the causes of a violation, or the origin of a value.",
 		Long: `Run one seed or plan, or read a trace of any scenario, and explain its violation in sentences. The explanation lists the
 operations that expose the violation, or the causally earlier events on the same key or entry. It adds the outages,
@@ -40,7 +40,7 @@ same way, over time. The result depends on --branches, but not on --workers.
 
 --value follows a value instead, in valid runs too: the client that submitted it, the messages that carried or lost it,
 the facts that nodes emitted about it, and any duplicates. Give it as the trace prints it: a written value, a key, an ID,
-or an operation such as #12.`,
+or an operation such as #12. With --step the plan is run again, and the value is followed only up to that step.`,
 		Example: a.Examples(
 			"explain {scenario} --seed 7", "",
 			"explain findings/some-finding.json", "explain a sweep's finding",
@@ -49,6 +49,7 @@ or an operation such as #12.`,
 	}
 	which := a.NewChoice(c)
 	value := flags.New(c, "value", "V", "follow this value through the run", oneWord)
+	until := flags.New(c, "step", "K", "follow --value only up to this step", flags.Ordinal("step"))
 	b := newBranching(c, fmt.Sprintf("run this many branches; 0 for none (default %d for a real program, and up to %d for a model)",
 		verify.ProgramBranches, verify.ModelBranches))
 	page := flags.New(c, "report", "FILE", "write an HTML report with the plot to this file", flags.Path)
@@ -58,7 +59,10 @@ or an operation such as #12.`,
 		if err != nil {
 			return err
 		}
-		if in.Recorded != nil && b.budget.Value == 0 && !page.Given {
+		if until.Given && !value.Given { // histories are checked only when they are complete
+			return fmt.Errorf("--step needs --value; for the causes of a step, use: %s run %s --step %d", a.Again, in.Arguments(), until.Value)
+		}
+		if in.Recorded != nil && b.budget.Value == 0 && !page.Given && !until.Given {
 			return explainTrace(a, in.Recorded.Reader, in.File, value.Value, asJSON.Value)
 		}
 		if err := flags.Exclude(c, "value", "branches", "branches explain a violation, not a value"); err != nil {
@@ -67,7 +71,7 @@ or an operation such as #12.`,
 		if _, err := in.Reproduce(); err != nil {
 			return err
 		}
-		r := runner{Input: in, page: page.Value}
+		r := runner{Input: in, until: until.Value, page: page.Value}
 		return r.explain(value.Value, b, asJSON.Value)
 	}
 	return a.WithOut(c, app.OutRoute{Extension: ".html", Flag: page})
@@ -152,7 +156,7 @@ func (r *runner) explain(value string, b branching, asJSON bool) error {
 	if err := r.CheckOutput("report", r.page); err != nil {
 		return err
 	}
-	t, result, err := r.Record()
+	t, result, err := r.Record(r.until)
 	if err != nil {
 		return err
 	}
@@ -183,7 +187,11 @@ func (r *runner) explain(value string, b branching, asJSON bool) error {
 		_, err := fmt.Fprint(r.Stdout, programs)
 		return err
 	}
-	fmt.Fprintf(r.Stdout, "%s seed=%d  %s\n", r.result.Scenario, r.Plan.Seed, r.result.Line())
+	verdict := result.Line()
+	if result.Stopped && result.Property == "" {
+		verdict = fmt.Sprint("up to step ", r.until)
+	}
+	fmt.Fprintf(r.Stdout, "%s seed=%d  %s\n", result.Scenario, r.Plan.Seed, verdict)
 	r.printChance(j.Chance)
 	return report.WriteStory(r.Stdout, j.Story)
 }
@@ -194,7 +202,9 @@ func (r *runner) tellStory(t *trace.Reader, curve *chance.Curve) (*story.Story, 
 		sentences, err := report.Story(t)
 		return nil, sentences, err
 	}
-	s, err := story.Tell(story.Input{Trace: t, Scenario: r.Scenario, Result: r.result, Chance: curve, Program: r.Again, Source: r.Arguments()})
+	s, err := story.Tell(story.Input{
+		Trace: t, Scenario: r.Scenario, Result: r.result, Chance: curve, Program: r.Again, Source: r.Arguments(), File: r.File,
+	})
 	if err != nil {
 		return nil, nil, err
 	}

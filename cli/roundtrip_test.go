@@ -227,4 +227,13 @@ func TestExplainValue(t *testing.T) {
 	require.Equal(t, told, out.String())
 	require.Equal(t, 2, cli.Run([]string{"explain", file, "--value", "nowhere"}, &out, &stderr, registry))
 	require.Contains(t, stderr.String(), "no step mentions nowhere; spell the value as the trace command prints it")
+
+	invocation := strings.Split(told, "\n")[1]
+	step := strings.Fields(invocation)[2]
+	out.Reset()
+	require.Zero(t, cli.Run([]string{"explain", file, "--value", "#3", "--step", step}, &out, &stderr, registry), stderr.String())
+	require.Regexp(t, `^raft/kv seed=7  up to step `+step+`\n.* c3 invokes `, out.String())
+	require.NotContains(t, out.String(), "receives")
+	require.Equal(t, 2, cli.Run([]string{"explain", file, "--step", step}, &out, &stderr, registry))
+	require.Contains(t, stderr.String(), "--step needs --value")
 }

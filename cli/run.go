@@ -222,7 +222,7 @@ func (r *runner) print() error {
 	case res.Verdict == checkers.Invalid && res.Expected:
 		verdict = "as expected of this demonstration: " + verdict
 	case res.Stopped && res.Verdict == checkers.Valid:
-		verdict = "no violation so far, stopped by --until-step"
+		verdict = "no violation so far, stopped by --step"
 	}
 	fmt.Fprintf(r.Stdout, "%s seed=%d  %s; %d steps, %s virtual, %s wall, hash %016x\n", res.Scenario, res.Plan.Seed, verdict,
 		res.Steps, res.Virtual, r.wall.Round(100*time.Microsecond), res.Hash)

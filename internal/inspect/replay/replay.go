@@ -138,17 +138,17 @@ func (r *Run) Trace() (*Trace, error) {
 	if r.Recorded != nil {
 		return r.Recorded, nil
 	}
-	t, _, err := r.Record()
+	t, _, err := r.Record(0)
 	return t, err
 }
 
-// Record runs the whole plan with this build, and returns its trace and result.
-func (r *Run) Record() (*Trace, *harness.Result, error) {
+// Record runs the plan with this build up to a step, or to its end for 0, and returns its trace and result.
+func (r *Run) Record(until uint64) (*Trace, *harness.Result, error) {
 	if err := r.Resolve(); err != nil {
 		return nil, nil, err
 	}
 	var encoded bytes.Buffer
-	result, err := r.Scenario.Record(r.Plan, harness.Options{Watchdog: r.Watchdog}, &encoded)
+	result, err := r.Scenario.Record(r.Plan, harness.Options{UntilStep: until, Watchdog: r.Watchdog}, &encoded)
 	if err != nil {
 		return nil, nil, err
 	}
