@@ -23,6 +23,7 @@ type chunk [chunkSize]byte
 type group struct {
 	off    int64
 	chunks []*chunk
+	shared []bool // by index in chunks: the chunk, if any, belongs to an image and must not be written; may be shorter
 }
 
 // findGroup returns the index of the first group that ends after off.
@@ -43,8 +44,21 @@ func (c *content) chunkAt(off int64) *chunk {
 	return nil
 }
 
-// makeChunk is chunkAt, but adds a chunk that is missing.
+// makeChunk is chunkAt, but for writing: it adds a chunk that is missing, and copies one that is shared.
 func (c *content) makeChunk(off int64) *chunk {
+	g, k := c.makeSlot(off)
+	switch {
+	case g.chunks[k] == nil:
+		g.chunks[k] = new(chunk)
+	case k < len(g.shared) && g.shared[k]:
+		g.chunks[k] = new(*g.chunks[k])
+		g.shared[k] = false
+	}
+	return g.chunks[k]
+}
+
+// makeSlot returns the place of the chunk that holds the byte at off.
+func (c *content) makeSlot(off int64) (*group, int) {
 	i := c.findGroup(off)
 	if i == len(c.groups) || c.groups[i].off > off {
 		c.groups = slices.Insert(c.groups, i, group{off: off - off%groupSize})
@@ -53,10 +67,7 @@ func (c *content) makeChunk(off int64) *chunk {
 	for len(g.chunks) <= k {
 		g.chunks = append(g.chunks, nil)
 	}
-	if g.chunks[k] == nil {
-		g.chunks[k] = new(chunk)
-	}
-	return g.chunks[k]
+	return g, k
 }
 
 // nextData returns the first offset in [off, end) that lies in a chunk, or end.
@@ -118,7 +129,7 @@ func (c *content) zero(off, end int64) {
 		if len(data) == chunkSize {
 			c.groups[c.findGroup(off)].chunks[off%groupSize/chunkSize] = nil
 		} else {
-			clear(data)
+			clear(c.makeChunk(off)[off%chunkSize:][:len(data)])
 		}
 	})
 }

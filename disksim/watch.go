@@ -14,6 +14,7 @@ import (
 // watcher tells the observer of a run about the operations on a volume, and about their loss. It only reads the disk.
 type watcher struct {
 	disk     *Disk
+	view     *view
 	observer fileop.Observer
 	lying    bool // the program's syncs never reach the disk
 
@@ -45,8 +46,11 @@ func (v *view) Watch(lyingSync bool) func(fileop.Event) {
 	if !ok {
 		return nil
 	}
-	w := &watcher{disk: v.disk, observer: observer, lying: lyingSync, syncs: map[uint64]fileop.Event{}}
-	v.disk.watcher = w
+	w := v.disk.watcher
+	if w == nil || w.view != v { // after a remount, a crash can still lose the earlier operations
+		w = &watcher{disk: v.disk, view: v, observer: observer, lying: lyingSync, syncs: map[uint64]fileop.Event{}}
+		v.disk.watcher = w
+	}
 	return func(e fileop.Event) {
 		if port.Observer() != nil {
 			w.recordOperation(e)

@@ -19,10 +19,7 @@ func (p *Program) Check(o Options) error {
 	if p.command == "" && o.User == "" {
 		return nil
 	}
-	err := provision.RunMachine(o.describeMachine(), func(m *kernel.Machine) error {
-		if _, err := m.LookUpUser(o.User); err != nil {
-			return &provision.UserError{Cause: err}
-		}
+	return o.runScratchMachine(func(m *kernel.Machine) error {
 		if p.command == "" {
 			return nil
 		}
@@ -31,6 +28,16 @@ func (p *Program) Check(o Options) error {
 			p.image.data, err = os.ReadFile(hostPath)
 		}
 		return err
+	})
+}
+
+// runScratchMachine calls use on a machine outside any run, if that has the user.
+func (o *Options) runScratchMachine(use func(m *kernel.Machine) error) error {
+	err := provision.RunMachine(o.describeMachine(), func(m *kernel.Machine) error {
+		if _, err := m.LookUpUser(o.User); err != nil {
+			return &provision.UserError{Cause: err}
+		}
+		return use(m)
 	})
 	if o.Root != nil {
 		return cmp.Or(o.Root.files.Err(), err)
@@ -46,6 +53,9 @@ func (o *Options) describeMachine() kernel.Config {
 	}
 	if o.Root != nil {
 		config.Root = o.Root.files
+	}
+	if o.Image != nil {
+		config.Image = o.Image.content
 	}
 	return config
 }

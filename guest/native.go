@@ -53,19 +53,12 @@ const cannotExecute = 127
 
 // runCommand runs a native program until it exits. console may be nil.
 func (n *node) runCommand(e *execution, console Console) ending {
-	if n.system == nil {
-		n.system = native.NewSystem(n.machine)
-	}
-	command := native.Command{Exec: e.connectStreams(n.machine, console), Path: e.program.command, MemoryLimit: uint64(e.options.Memory)}
-	n.watchCommand(e, &command)
-	program, err := n.system.Start(command)
+	program, err := n.startCommand(e, console)
 	if err != nil {
 		return ending{Ended: Ended{Code: cannotExecute, Why: err.Error()}}
 	}
-	e.kernel = program.Process()
 	n.machine.RunUntil(func() bool {
-		e.printed = 0 // a turn is short, so only the limit of the whole run applies
-		e.reportAssertOpens()
+		e.finishTurn()
 		n.checkRoot()
 		return program.End() != nil
 	})
@@ -73,9 +66,37 @@ func (n *node) runCommand(e *execution, console Console) ending {
 	return e.describeNativeExit(program.End())
 }
 
+func (n *node) openSystem() {
+	if n.system == nil {
+		n.system = native.NewSystem(n.machine)
+	}
+}
+
+func (n *node) startCommand(e *execution, console Console) (*native.Program, error) {
+	n.openSystem()
+	if _, err := n.machine.LookUpUser(e.options.User); err != nil { // a program or a fault may have changed /etc/passwd
+		return nil, err
+	}
+	command := native.Command{Exec: e.connectStreams(n.machine, console), Path: e.program.command, MemoryLimit: uint64(e.options.Memory)}
+	command.Sidecar = e.sidecar != ""
+	n.watchCommand(e, &command)
+	program, err := n.system.Start(command)
+	if err != nil {
+		return nil, err
+	}
+	e.kernel = program.Process()
+	return program, nil
+}
+
+// finishTurn is called whenever the threads of a native program may have run.
+func (e *execution) finishTurn() {
+	e.printed = 0 // a turn is short, so only the limit of the whole run applies
+	e.reportAssertOpens()
+}
+
 // checkRoot ends seedbed if a file of the host could not be read: the program's reaction must not become a verdict.
 func (n *node) checkRoot() {
-	if root := n.options.Root; root != nil && root.files.Err() != nil {
+	if root := n.root; root != nil && root.files.Err() != nil {
 		shortage.Exit(root.files.Err())
 	}
 }

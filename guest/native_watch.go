@@ -30,9 +30,9 @@ func (hiddenEngine) MixIntoHash(uint64)     {}
 func (hiddenEngine) Observer() sim.Observer { return nil }
 func (hiddenEngine) RootSeed() uint64       { return 0 }
 
-// watchRoot returns the kernel.Config.ReadRootFile of a machine that boots.
+// watchRoot returns the kernel.Config.ReadRootFile of a machine that mounts a root, which may be nil.
 func watchRoot(env sim.Env, root *Root) func(path string) {
-	if observer, ok := engineOf(env).Observer().(nativehook.RootObserver); ok {
+	if observer, ok := engineOf(env).Observer().(nativehook.RootObserver); ok && root != nil {
 		return observer.ObserveRoot(env.ID(), root.files)
 	}
 	return nil
@@ -67,7 +67,7 @@ func (n *node) reportChildPanic(e *execution, exitCode uint8) {
 	const panicExitCode = 2
 	if p := n.system.Caller(); exitCode == panicExitCode && p != e.kernel {
 		e.why = ""
-		n.machine.Emit(unwind.Died{Command: p.Name(), PID: p.PID()})
+		n.machine.Emit(unwind.Died{Command: p.Name(), PID: p.PID(), Sidecar: e.sidecar})
 	}
 }
 
@@ -80,7 +80,7 @@ func (n *node) reportCrash(e *execution, crash native.Crash) {
 	if crash.InCrashHandler {
 		stack = stack.TrimCrashHandler()
 	}
-	n.machine.Emit(unwind.Died{Command: crash.Thread.Command, PID: crash.Thread.PID, Signal: crash.SignalName, Stack: stack})
+	n.machine.Emit(unwind.Died{Command: crash.Thread.Command, PID: crash.Thread.PID, Signal: crash.SignalName, Stack: stack, Sidecar: e.sidecar})
 	for _, frame := range stack { // for a crash that is allowed, and so has no finding
 		n.machine.Logf("\tat %s", frame)
 	}

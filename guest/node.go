@@ -20,13 +20,13 @@ func (p *Program) Nodes(o Options) func(id sim.NodeID) sim.Node {
 		if printed[id] == nil {
 			printed[id] = new(int64)
 		}
-		n := &node{program: p, options: &o, starts: starts, printed: printed[id]}
+		n := &node{program: p, options: &o, root: o.Root, starts: starts, printed: printed[id]}
 		n.Node = sim.Spawn(n.runNode)
 		return n
 	}
 }
 
-// node is a machine with one program, from its boot to its crash.
+// node is a machine with one program and its sidecars, from its boot to its crash.
 type node struct {
 	sim.Node
 	program *Program
@@ -39,6 +39,9 @@ type node struct {
 	system  *native.System // nil until a native program starts
 	end     ending         // of the one before
 	hooks   *unwind.Hooks
+
+	root     *Root // that is mounted; may be nil
+	sidecars []*sidecarState
 }
 
 func (n *node) runNode(p *sim.Proc) {
@@ -46,16 +49,7 @@ func (n *node) runNode(p *sim.Proc) {
 	if name == "" {
 		name = p.ID().String()
 	}
-	config := kernel.Config{
-		Name: name, Hosts: n.options.Hosts, Files: n.options.Files, POSIX: n.options.POSIX, LyingSync: n.options.LyingSync,
-		Contact: n.options.Contact, LoopbackOnly: n.options.LoopbackOnly, Unsupported: n.options.Unsupported,
-		TimeZones: n.program.image.timeZones, Aliases: n.options.Aliases, Event: n.options.Event,
-		DiskLimit: n.options.Limits.Disk, SharedMemoryLimit: n.options.Limits.SharedMemory,
-	}
-	if n.options.Root != nil {
-		config.Root = n.options.Root.files
-		config.ReadRootFile = watchRoot(p.Env, n.options.Root)
-	}
+	config := n.configureMachine(p.Env, name)
 	var console Console
 	if n.options.Console != nil {
 		console = n.options.Console()
@@ -97,15 +91,37 @@ func (n *node) runNode(p *sim.Proc) {
 	}
 }
 
+func (n *node) configureMachine(env sim.Env, name string) kernel.Config {
+	o := n.options
+	config := o.describeMachine()
+	config.Name = name
+	config.POSIX = o.POSIX
+	config.LyingSync = o.LyingSync
+	config.TimeZones = n.program.image.timeZones
+	config.Contact = o.Contact
+	config.LoopbackOnly = o.LoopbackOnly
+	config.Unsupported = o.Unsupported
+	config.Event = o.Event
+	config.ReadRootFile = watchRoot(env, o.Root)
+	o.Image.reportReadFiles(config.ReadRootFile)
+	return config
+}
+
 // awaitLaunch returns the next process, once there is one to start.
 func (n *node) awaitLaunch() *execution {
 	if n.options.Launch == nil {
+		n.prepareMachine(n.options)
 		return &execution{options: n.options, program: n.program}
 	}
 	for {
 		o := *n.options
 		if program := o.Launch(&o); program != nil {
+			n.prepareMachine(&o)
 			return &execution{options: &o, program: program}
+		}
+		if len(n.sidecars) > 0 {
+			n.stopSidecars()
+			continue // time may have passed, and with it a Notify
 		}
 		n.machine.IdleUntilNotified()
 		n.machine.IdleWhileStopping()

@@ -22,18 +22,23 @@ type Options struct {
 	Root *Root
 	// User runs the program: a name or a UID, optionally with ":" and a group, that Program.Check accepts. Empty means root.
 	User string
+	// Image is on the disk at the first boot, and again after a wipe. It may be nil, and needs the disks of package disksim.
+	Image *DiskImage
+	// Sidecars run beside the program.
+	Sidecars []Sidecar
 	// Aliases are further names in /etc/hosts, each with the addresses of several nodes. One such as "*.s3" is resolved by DNS.
 	Aliases map[string][]sim.NodeID
-	// Launch, if set, is called before each start with a copy of these options, whose Args, Env and Assert it may change. It returns
-	// the program to start. If that is nil the machine idles, and calls it again after Notify.
+	// Launch, if set, is called before each start with a copy of these options, whose Args, Env, Assert, User, Root and Sidecars it may
+	// change. It returns the program to start. If that is nil the machine idles, and calls it again after Notify.
 	Launch func(o *Options) *Program
 
-	// Memory is how many bytes the program may use; 0 means MostMemory, and so does more.
+	// Memory is how many bytes the program may use; 0 means MostMemory, and so does more. For a native program it applies to
+	// each process, and 0 means 4 GiB.
 	Memory int64
 	// Limits bound its files and its output.
 	Limits Limits
 	// Busy is for how many million turns of its loops the program may compute without a pause; 0 means 2000. An empty loop takes
-	// up to ten seconds for these.
+	// up to ten seconds for these. It does not apply to native programs.
 	Busy int
 	// Preemption is set by packages guest/world and guest/suite, for one node in one run. With nil, goroutines switch
 	// only when they block or their time slice ends.

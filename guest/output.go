@@ -22,6 +22,7 @@ type execution struct {
 	program *Program
 	kernel  *kernel.Process // nil while a snapshot is made
 	output  *lineWriter
+	sidecar string // its name; empty for the node's program
 
 	printedInRun *int64 // bytes, by all processes of the node
 	assertOpens  int    // the latest number that Options.AssertOpened was told
@@ -106,7 +107,11 @@ func (e *execution) emitLine(line string) {
 		e.why = line
 	}
 	e.last = line
-	e.kernel.Logf("%s", line)
+	if e.sidecar == "" {
+		e.kernel.Logf("%s", line)
+	} else {
+		e.kernel.Logf("[%s] %s", e.sidecar, line)
+	}
 	if e.options.Line != nil {
 		e.options.Line(e.kernel.Env, line)
 	}

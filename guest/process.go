@@ -33,6 +33,9 @@ type process struct {
 
 // runProgram runs the program on a machine until it exits; start counts earlier starts. console may be nil.
 func (g *process) runProgram(m *kernel.Machine, name string, start int, console Console) ending {
+	if _, err := m.LookUpUser(g.options.User); err != nil {
+		return ending{Ended: Ended{Code: cannotExecute, Why: err.Error()}}
+	}
 	defer g.releaseInstance()
 	s := g.program.snapshot(g.options, name, start)
 	if s.end != nil {

@@ -27,6 +27,7 @@ var declarations = map[string]string{
 	"output":    "nodes: 1\noutput: [{match: elected, role: leader}]",
 	"clients":   "nodes: 1\nclients: {model: set}",
 	"maelstrom": "nodes: 1\nmaelstrom: echo",
+	"sidecars":  "nodes: 1\nsidecars: {cache: redis-server}",
 	"workload":  "nodes: 1\nworkload: {program: .}",
 }
 
@@ -35,6 +36,7 @@ var withoutEvidence = map[string]string{
 	`"all programs run" fails unless it takes effect`: "program module tags ldflags args env files after ready command native root user workdir",
 	"it bounds or excuses, and claims no coverage":    "memory limits restart independent_nodes allow_panics tolerates rollback recovery",
 	"the simulation applies it, whatever programs do": "filesystem faults",
+	"it has succeeded before the first run begins":    "setup",
 	"a spec with it must have an operator that joins": "spares spare_args",
 }
 

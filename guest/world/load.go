@@ -115,7 +115,7 @@ func (r *resolver) resolveClientProgram(common load.Clients) cluster.Load {
 	if last := r.cluster.Nodes[len(r.nodes)-1]; last.Group.RunsLoad {
 		l.Command = last.Versions[0]
 	} else {
-		l.Bystander = r.addBystander(clientName, "clients.", Version{Program: c.Program, Process: c.Process})
+		l.Bystander = r.addBystander(clientName, "clients.", Version{Program: c.Program, Process: c.Process, Env: c.Env})
 		l.Command = l.Bystander.Command
 	}
 	l.Command.Args = slices.Concat(c.Command[min(1, len(c.Command)):], c.Args)

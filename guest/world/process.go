@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
 )
@@ -25,6 +27,43 @@ type Process struct {
 	User string `yaml:"user"`
 	// Workdir is the working directory, which is created for User. The default is /app for a command, and otherwise /.
 	Workdir string `yaml:"workdir"`
+	// Setup has commands that run once, before any seed. The node starts with the disk that they leave.
+	Setup Commands `yaml:"setup"`
+	// Sidecars run beside the program, by name.
+	Sidecars map[string]Sidecar `yaml:"sidecars"`
+}
+
+// Commands are one command line, or a list of them.
+type Commands []Words
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (c *Commands) UnmarshalYAML(n *yaml.Node) error {
+	*c = Commands{} // an empty list overrides an inherited one
+	return decodeOneOrMany(n, (*[]Words)(c))
+}
+
+// Sidecar is a further program of a node: a Command, or a Go Program, which is built natively. It has the variables, user and working
+// directory of the node's program, unless it overrides them.
+type Sidecar struct {
+	Program string            `yaml:"program"`
+	Command Words             `yaml:"command"`
+	Args    Words             `yaml:"args"`
+	Env     map[string]string `yaml:"env"`
+	User    string            `yaml:"user"`
+	Workdir string            `yaml:"workdir"`
+}
+
+// UnmarshalYAML implements yaml.Unmarshaler. A string or a list is short for Command.
+func (s *Sidecar) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind != yaml.MappingNode {
+		return n.Decode(&s.Command)
+	}
+	type fields Sidecar
+	return n.Decode((*fields)(s))
+}
+
+func (s Sidecar) process() Process {
+	return Process{Command: s.Command, Native: new(true), User: s.User, Workdir: s.Workdir}
 }
 
 // commandWorkdir keeps the files that a command names, such as ./lib, from hiding those of the system.
@@ -37,7 +76,28 @@ func processFields() []field {
 		optional("root", "A directory with the node's files. Default: the host's system directories.", textForm("./rootfs")),
 		optional("user", "The user who runs the program: NAME, UID or UID:GID. Default: root.", textForm("postgres")),
 		optional("workdir", "The working directory, which belongs to the user. Default: /app for a command, otherwise /.", textForm("/data")),
+		optional("setup", "A command, or a list of them, that fills the disk once for all seeds.", setupForm()),
+		optional("sidecars", "Further programs on the same machine, by name.", mapForm("{cache: redis-server, agent: {program: ./agent}}", sidecarForm())),
 	}
+}
+
+func setupForm() form {
+	f := wordsForm()
+	f.Example = "initdb -D /data/pg"
+	return orList(f)
+}
+
+func sidecarForm() form {
+	f := commandForm()
+	f.Fields = []field{
+		optional("command", "A Linux program with its arguments.", commandForm()),
+		optional("program", "A main package, in place of command. It is built natively.", textForm("./agent")),
+		optional("args", "Its arguments.", wordsForm()),
+		optional("env", "Environment variables, which override the node's.", envForm()),
+		optional("user", "The user who runs it. Default: the node's.", textForm("redis")),
+		optional("workdir", "Its working directory. Default: the node's.", textForm("/data")),
+	}
+	return f
 }
 
 func commandForm() form {
@@ -58,6 +118,10 @@ func (p Process) inherit(outer Process) Process {
 	p.Root = cmp.Or(p.Root, outer.Root)
 	p.User = cmp.Or(p.User, outer.User)
 	p.Workdir = cmp.Or(p.Workdir, outer.Workdir)
+	p.Setup = orDefault(p.Setup, outer.Setup)
+	if p.Sidecars == nil {
+		p.Sidecars = outer.Sidecars
+	}
 	return p
 }
 
@@ -66,8 +130,11 @@ func (p Process) hasCommand() bool { return len(p.Command) > 0 }
 func (p Process) isNative() bool { return p.hasCommand() || p.Native != nil && *p.Native }
 
 func (p Process) isEmpty() bool {
-	return !p.hasCommand() && p.Native == nil && p.Root+p.User+p.Workdir == ""
+	return !p.hasCommand() && p.Native == nil && p.Root+p.User+p.Workdir == "" && p.Setup == nil && p.Sidecars == nil
 }
+
+// runsNativeCode is isNative for the whole machine.
+func (p Process) runsNativeCode() bool { return p.isNative() || len(p.Setup)+len(p.Sidecars) > 0 }
 
 // programField is the name of the field that says what runs.
 func (p Process) programField() string {
@@ -95,7 +162,7 @@ func (r *resolver) findField(prefixes []string, name string) (field string) {
 }
 
 // applyProcess completes a command with the fields of Process.
-func (r *resolver) applyProcess(cmd *cluster.Command, v Version) {
+func (r *resolver) applyProcess(cmd *cluster.Command, g *group, v Version) {
 	cmd.Root = v.Root
 	cmd.User = v.User
 	cmd.Workdir = v.Workdir
@@ -106,6 +173,20 @@ func (r *resolver) applyProcess(cmd *cluster.Command, v Version) {
 		cmd.Fields.Program = cmd.FindField("command")
 		cmd.Args = slices.Concat(v.Command[1:], cmd.Args)
 		cmd.Workdir = cmp.Or(v.Workdir, v.Env["PWD"], commandWorkdir)
+	}
+	for _, args := range v.Setup {
+		cmd.Setup = append(cmd.Setup, args)
+	}
+	for _, name := range slices.Sorted(maps.Keys(v.Sidecars)) {
+		s := v.Sidecars[name]
+		field := cmd.FindField("sidecars") + "." + name
+		sidecar := r.resolveCommand(g, Version{
+			Program: s.Program, Args: s.Args, Env: merged(v.Env, s.Env),
+			Process:  s.process().inherit(Process{Root: v.Root, User: v.User, Workdir: cmp.Or(cmd.Workdir, v.Env["PWD"], "/")}),
+			prefixes: slices.Concat([]string{field + "."}, v.prefixes),
+		})
+		sidecar.Fields.Program = field
+		cmd.Sidecars = append(cmd.Sidecars, cluster.Sidecar{Command: sidecar, Name: name})
 	}
 }
 
@@ -136,7 +217,47 @@ func (r *resolver) listDeclarations() []declaration {
 
 func (r *resolver) checkProcesses() error {
 	for _, d := range r.listDeclarations() {
-		if err := r.checkProcess(d); err != nil {
+		if err := cmp.Or(r.checkProcess(d), r.checkSetup(d), r.checkSidecars(d)); err != nil {
+			return err
+		}
+	}
+	for _, n := range r.cluster.Nodes {
+		for _, later := range n.Versions[1:] {
+			if len(later.Setup) > 0 && !slices.EqualFunc(later.Setup, n.Versions[0].Setup, slices.Equal) {
+				return r.ErrorAt(later.FindField("setup"), "runs before the first boot, so a later version cannot have another; "+
+					"migrate in its command, for example: sh -c './migrate && exec ./server'")
+			}
+		}
+	}
+	return nil
+}
+
+func (r *resolver) checkSetup(d declaration) error {
+	for _, args := range d.Setup {
+		if len(args) == 0 || args[0] == "" {
+			return r.ErrorAt(d.prefix+"setup", "has an empty command; for example: setup: %s", setupForm().Example)
+		}
+		if strings.HasPrefix(args[0], "-") {
+			return r.ErrorAt(d.prefix+"setup", "%s is no command: each item of the list is a whole command line; for example: setup: [%s]", args[0], setupForm().Example)
+		}
+		if err := r.refuseSettings(d.prefix+"setup", strings.Join(args, " ")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *resolver) checkSidecars(d declaration) error {
+	for _, name := range slices.Sorted(maps.Keys(d.Sidecars)) {
+		s := d.Sidecars[name]
+		field := d.prefix + "sidecars." + name
+		switch {
+		case !hostName.MatchString(name):
+			return r.ErrorAt(field, "%q is not a name, which has letters, digits and hyphens; for example: backup", name)
+		case s.Program == "" && len(s.Command) == 0:
+			return r.ErrorAt(field, "needs a command or a program; for example: command: %s", commandForm().Example)
+		}
+		if err := r.checkProcess(declaration{s.process(), field + ".", s.Program}); err != nil {
 			return err
 		}
 	}
@@ -169,4 +290,41 @@ func (r *resolver) refuseSettings(field, text string) error {
 		}
 	}
 	return nil
+}
+
+// shellOperators are most likely meant for a shell if they stand alone.
+var shellOperators = []string{"&&", "||", "|", "&", ">", ">>", "<", "2>&1"}
+
+// warnOfProcesses lists the fields that do not do for native programs what they seem to.
+func (r *resolver) warnOfProcesses() (list []error) {
+	warnOfShell := func(field string, args Words) {
+		if i := slices.IndexFunc(args, func(word string) bool { return slices.Contains(shellOperators, word) }); i >= 0 {
+			list = append(list, r.ErrorAt(field, "%s is passed on literally, since no shell runs the command; write sh -c '…' for one", args[i]))
+		}
+	}
+	for _, d := range r.listDeclarations() {
+		warnOfShell(d.prefix+"command", d.Command)
+		warnOfShell(d.prefix+"setup", slices.Concat(d.Setup...))
+		for _, name := range slices.Sorted(maps.Keys(d.Sidecars)) {
+			warnOfShell(d.prefix+"sidecars."+name, d.Sidecars[name].Command)
+		}
+	}
+	commands := r.cluster.ListCommands()
+	if !slices.ContainsFunc(commands, func(cmd *cluster.Command) bool { return cmd.Source.Command == "" }) {
+		for _, field := range []string{"module", "tags", "ldflags"} {
+			if r.Lines[field] != 0 {
+				list = append(list, r.ErrorAt(field, "it applies to Go programs, and the spec has only commands; remove it"))
+			}
+		}
+	}
+	if slices.ContainsFunc(commands, (*cluster.Command).IsNative) {
+		const reason = "it does not apply to native programs, whose threads may switch or stall at any system call"
+		if r.Faults.NoPreemption {
+			list = append(list, r.ErrorAt("faults.no_preemption", reason))
+		}
+		if r.Faults.ExactTimers {
+			list = append(list, r.ErrorAt("faults.exact_timers", reason))
+		}
+	}
+	return list
 }

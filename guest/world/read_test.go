@@ -266,7 +266,7 @@ func TestFormHasExactlyTheFieldsOfTheTypes(t *testing.T) {
 		case of.Kind() == reflect.Struct && of != reflect.TypeFor[Pattern]():
 			var tags []string
 			for _, sf := range reflect.VisibleFields(of) {
-				if tag := sf.Tag.Get("yaml"); tag != "" && tag != "-" {
+				if tag := sf.Tag.Get("yaml"); tag != "" && tag != "-" && !sf.Anonymous {
 					tags = append(tags, tag)
 					if i := slices.IndexFunc(f.Fields, func(ff field) bool { return ff.Name == tag }); i >= 0 {
 						compare(&f.Fields[i].Form, sf.Type)

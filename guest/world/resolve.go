@@ -83,7 +83,7 @@ func newResolver(w *World) *resolver {
 	c.IgnoredUpgrades = r.listIgnoredUpgrades()
 	first := r.groups[0]
 	c.Plain = len(c.Groups)+len(c.Services) == 1 && first.Name == "" && first.Tolerates == "" && !first.hasMixedPrograms() && !c.ChangesPerRun() &&
-		!slices.ContainsFunc(r.listDeclarations(), declaration.isNative)
+		!slices.ContainsFunc(r.listDeclarations(), declaration.runsNativeCode)
 	return r
 }
 
@@ -164,7 +164,7 @@ func (r *resolver) resolveCommand(g *group, v Version) *cluster.Command {
 		Fields: executable.Fields{Program: v.path, ModuleDir: r.fieldOf(g, "module")},
 		Args:   v.Args, Env: v.Env,
 	}
-	r.applyProcess(cmd, v)
+	r.applyProcess(cmd, g, v)
 	return cmd
 }
 
@@ -280,7 +280,7 @@ func (r *resolver) addFile(g *group, name string) error {
 	if err != nil {
 		return err
 	}
-	native := slices.ContainsFunc(g.nodes, func(n node) bool { return slices.ContainsFunc(n.versions, Version.isNative) })
+	native := slices.ContainsFunc(g.nodes, func(n node) bool { return slices.ContainsFunc(n.versions, Version.runsNativeCode) })
 	binary := native && slices.Contains(text, 0)
 	if binary || native && info.Mode()&0o100 != 0 {
 		g.resolved.Mounts[path.Join("/", name)] = hostPath

@@ -45,8 +45,26 @@ func (w *World) buildScenario(ctx context.Context, progress io.Writer, counters 
 	if err != nil {
 		return nil, err
 	}
-	s.Instrument = w.instrument
+	s.Instrument = func(ctx context.Context, counters *codecover.Counters) (func(*harness.Run), error) {
+		if err := r.checkCoverage(progress); err != nil {
+			return nil, err
+		}
+		return w.instrument(ctx, counters)
+	}
 	return s, nil
+}
+
+// checkCoverage warns of programs whose code coverage cannot be measured, and fails if that leaves none.
+func (r *resolver) checkCoverage(progress io.Writer) error {
+	const reason = "code coverage is not measured for native programs, only for Go programs on WebAssembly"
+	commands := r.cluster.ListCommands()
+	if !slices.ContainsFunc(commands, func(cmd *cluster.Command) bool { return !cmd.IsNative() }) {
+		return r.ErrorAt(commands[0].Fields.Program, reason)
+	}
+	if i := slices.IndexFunc(commands, (*cluster.Command).IsNative); i >= 0 && progress != nil {
+		fmt.Fprintf(progress, "warning: %v\n", r.ErrorAt(commands[i].Fields.Program, reason))
+	}
+	return nil
 }
 
 // instrument implements harness.Scenario.Instrument.
@@ -61,6 +79,9 @@ func (w *World) instrument(ctx context.Context, counters *codecover.Counters) (f
 // nameScenario has Against in the name as a hash, so that plans and commands still mean the same commit when a branch has moved.
 func (r *resolver) nameScenario(ctx context.Context) (string, error) {
 	if len(r.With) > 0 {
+		if !slices.ContainsFunc(r.cluster.ListCommands(), func(cmd *cluster.Command) bool { return cmd.Source.Pinned }) {
+			return "", fmt.Errorf("%s: @with needs a node with a Go program, and all have commands", r.Name)
+		}
 		return r.Name + "@with=" + strings.Join(r.With, ","), nil
 	}
 	if r.Against == "" {

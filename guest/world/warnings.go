@@ -11,7 +11,7 @@ import (
 
 // warnings are about the parts of a spec that have no effect. They are no errors, since released versions accept them.
 func (r *resolver) warnings() []error {
-	list := r.warnOfLiteralPlaceholders()
+	list := slices.Concat(r.warnOfLiteralPlaceholders(), r.warnOfProcesses())
 	for _, name := range slices.Sorted(maps.Keys(r.Settings)) {
 		if !slices.Contains(r.cluster.UsedSettings, name) {
 			list = append(list, r.ErrorAt("settings."+name, "%s", cluster.DescribeUnusedSetting(name)))
@@ -35,6 +35,9 @@ func (r *resolver) warnOfLiteralPlaceholders() (list []error) {
 	scope, seen := r.cluster.Scope(1, nil), map[string]bool{}
 	for _, t := range r.listTemplates() {
 		for _, name := range append(placeholder.FindAllString(t.text, -1), listPlaceholder.FindAllString(t.text, -1)...) {
+			if name == strings.ToUpper(name) && strings.Contains(t.text, "$"+name) { // a shell's variable
+				continue
+			}
 			if strings.HasPrefix(scope.Expand(name), name[:strings.IndexAny(name, ":}")+1]) && !seen[t.path+name] {
 				seen[t.path+name] = true
 				list = append(list, r.ErrorAt(t.path, "%s is passed on literally; the placeholders here are %s", name, known))
@@ -71,6 +74,16 @@ func (r *resolver) listTemplates() (list []template) {
 	}
 	for _, d := range r.listDeclarations() {
 		add(d.prefix+"command", d.Command)
+		add(d.prefix+"setup", slices.Concat(d.Setup...))
+		add(d.prefix+"workdir", []string{d.Workdir})
+		for _, name := range slices.Sorted(maps.Keys(d.Sidecars)) {
+			s := d.Sidecars[name]
+			add(d.prefix+"sidecars."+name, s.Command)
+			addCommand(d.prefix+"sidecars."+name, s.Args, s.Env)
+		}
+	}
+	if r.Workload.hasCommand() {
+		addCommand("workload", r.Workload.Args, r.Workload.Env)
 	}
 	addCommand("clients", r.Clients.Args, r.Clients.Env)
 	return list

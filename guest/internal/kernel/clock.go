@@ -55,10 +55,10 @@ func (m *Machine) Monotonic() time.Duration { return max(m.clock, m.Elapsed()) }
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
 
 // unixTime converts a reading of the node's clock to nanoseconds since 1970.
-func unixTime(t clock.Time) int64 { return int64(t) + epoch }
+func (m *Machine) unixTime(t clock.Time) int64 { return int64(t.Add(m.config.ClockOffset)) + epoch }
 
 // Realtime reads the wall clock, in nanoseconds since 1970.
-func (m *Machine) Realtime() int64 { return unixTime(m.Now()) + int64(m.Monotonic()-m.Elapsed()) }
+func (m *Machine) Realtime() int64 { return m.unixTime(m.Now()) + int64(m.Monotonic()-m.Elapsed()) }
 
 // CatchUp lets the simulation reach the process's clock, if that is far ahead. The back end calls it after each charge.
 func (p *Process) CatchUp() {

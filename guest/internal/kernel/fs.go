@@ -56,7 +56,7 @@ func (fs *fileSystem) now() int64 {
 	if len(fs.machine.processes) > 0 {
 		return fs.machine.Realtime()
 	}
-	return unixTime(fs.machine.Now())
+	return fs.machine.unixTime(fs.machine.Now())
 }
 
 func (fs *fileSystem) callSite() string {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -20,6 +21,11 @@ type Config struct {
 	Root vfs.Layer
 	// ReadRootFile takes the absolute path of each file of Root whose content is read or mapped, once a boot. It may be nil.
 	ReadRootFile func(path string)
+
+	// Image is the content of the disk when it is new or wiped. It may be nil, and needs a disk that is a volume.Imager.
+	Image *volume.Image
+	// ClockOffset is added to the wall clock.
+	ClockOffset time.Duration
 
 	Aliases map[string][]sim.NodeID // names with the addresses of several machines
 
@@ -71,8 +77,30 @@ type Machine struct {
 func Boot(p *sim.Proc, c Config) *Machine {
 	m := &Machine{Proc: p, config: c, heard: map[sim.NodeID]bool{}, speed: drawSpeed(p), lastPID: firstPID - 1}
 	m.net = newNetwork(m)
+	if c.Image != nil {
+		m.Disk().(volume.Imager).LoadImage(c.Image)
+	}
 	m.fs = newFileSystem(m)
 	return m
+}
+
+// SaveDisk returns a Config.Image. No process may be running.
+func (m *Machine) SaveDisk() *volume.Image {
+	image := m.Disk().(volume.Imager).SaveImage()
+	image.Root.Device = 0 // each run draws its own order of directories
+	return image
+}
+
+// ReplaceRoot remounts the disk over another Config.Root, as a new container on the same volume does: unsynced data stays unsynced,
+// and /dev/shm is emptied. No process may be running.
+func (m *Machine) ReplaceRoot(root vfs.Layer, readFile func(path string)) {
+	m.FinishSyncs()
+	old := m.fs
+	m.config.Root = root
+	m.config.ReadRootFile = readFile
+	m.fs = newFileSystem(m)
+	m.fs.bootID = old.bootID
+	m.fs.lastSync = old.lastSync
 }
 
 // Never is a time of Elapsed that is not reached.

@@ -32,18 +32,19 @@ type Area string
 
 // The areas of the cache.
 const (
-	Programs    Area = "build/programs"   // WebAssembly
+	Programs    Area = "build/programs"   // WebAssembly, and native executables
 	Records     Area = "build/records"    // the inputs that programs were built from
 	Overlays    Area = "build/files"      // source files that the build adds or replaces
 	Workspaces  Area = "build/workspaces" // copies of go.work
 	Toolchains  Area = "build/toolchains" // links to Go releases in the module cache
 	Sources     Area = "build/sources"    // other versions of the user's programs
 	MachineCode Area = "machine"          // programs compiled for this CPU
+	Disks       Area = "disks"            // the results of setup commands
 
 	oldToolchains Area = "build/releases" // written by earlier versions, and only ever evicted
 )
 
-var areas = []Area{Programs, Records, Overlays, Workspaces, Toolchains, Sources, MachineCode, oldToolchains}
+var areas = []Area{Programs, Records, Overlays, Workspaces, Toolchains, Sources, MachineCode, Disks, oldToolchains}
 
 // entryName matches what this and earlier versions create. Nothing else is removed, because SEEDBED_CACHE may name a
 // directory that also holds the user's files.

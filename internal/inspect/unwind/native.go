@@ -63,6 +63,7 @@ type Died struct {
 	Signal   string `json:"signal,omitempty"`
 	Injected bool   `json:"injected,omitempty"` // a fault has killed it
 	Stack    Stack  `json:"stack,omitempty"`    // of the thread that caused the signal
+	Sidecar  string // the name of the sidecar in which it crashed, or ""
 }
 
 func (d Died) String() string {

@@ -64,6 +64,9 @@ func (c *Cluster) describeAssertions(s *harness.Scenario) {
 			state(later.program, harness.InSomeRuns)
 		}
 	}
+	for _, cmd := range c.ListCommands() { // this adds the sidecars
+		state(cmd.program, harness.InSomeRuns)
+	}
 	slices.Sort(tripwires)
 	s.Tripwires = append(s.Tripwires, slices.Compact(tripwires)...)
 }
@@ -123,9 +126,13 @@ const defaultSetupTimeout = 2 * time.Minute
 
 // awaitsSetup reports whether faults wait for a program to call SetupComplete.
 func (c *Cluster) awaitsSetup() bool {
-	byNode := slices.ContainsFunc(c.Nodes, func(n *Node) bool { return n.Versions[0].program.completesSetup })
-	byLoad := slices.ContainsFunc(c.Bystanders, func(b *Bystander) bool { return b.Autonomous && b.program.completesSetup })
+	byNode := slices.ContainsFunc(c.Nodes, func(n *Node) bool { return n.Versions[0].completesSetup() })
+	byLoad := slices.ContainsFunc(c.Bystanders, func(b *Bystander) bool { return b.Autonomous && b.completesSetup() })
 	return (byNode || byLoad) && !c.Faults.IgnoreSetup
+}
+
+func (cmd *Command) completesSetup() bool {
+	return slices.ContainsFunc(withSidecars(cmd), func(each *Command) bool { return each.program.completesSetup })
 }
 
 // awaitSetup postpones the plan until any program, on a node or as the workload, reports that the setup is complete.

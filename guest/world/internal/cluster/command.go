@@ -21,7 +21,9 @@ type Command struct {
 	Args   []string // without argv[0]
 	Env    map[string]string
 
-	Root, User, Workdir string // as in the spec; each may be empty
+	Root, User, Workdir string     // as in the spec; each may be empty
+	Setup               [][]string // counts only for the first version of a node
+	Sidecars            []Sidecar
 	// FindField returns the path of one of those fields, which may be inherited.
 	FindField func(name string) string
 	// Verify, if set, refuses a program that cannot play its part.
@@ -29,7 +31,17 @@ type Command struct {
 
 	// Cluster.openPrograms sets these.
 	program *program
-	root    *guest.Root // nil for a WebAssembly program that needs none
+	root    *guest.Root      // nil for a WebAssembly program that needs none
+	image   *guest.DiskImage // nil without a setup
+}
+
+// IsNative reports whether the program is no WebAssembly.
+func (cmd *Command) IsNative() bool { return cmd.Source.Native }
+
+// ListCommands returns the commands of all nodes and bystanders, with their sidecars.
+func (c *Cluster) ListCommands() []*Command {
+	loads := collect.Map(c.Bystanders, func(b *Bystander) *Command { return b.Command })
+	return withSidecars(slices.Concat(listVersions(c.Nodes), loads)...)
 }
 
 // program is an opened executable.
@@ -45,6 +57,7 @@ func (cmd *Command) configure(o *guest.Options) {
 	p := cmd.program
 	o.Root = cmd.root
 	o.User = cmd.User
+	o.Image = cmd.image
 	o.Env = slices.Concat(o.Env, p.listening.Env) // a copy, since runs share the original
 	o.Assert = p.listening.Assert
 }

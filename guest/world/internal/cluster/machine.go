@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
 	"github.com/seedbed-sim/seedbed/guest/internal/provision"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // installer opens the programs of a cluster, gives them their files, and checks that they can start.
@@ -27,8 +29,10 @@ type installer struct {
 // machine is a node or a bystander, as far as it is the same in all runs.
 type machine struct {
 	options guest.Options
+	files   map[string]string        // see Group.Files
 	mounts  map[string]string        // see Group.Mounts
 	expand  func(text string) string // fills in placeholders, with the default settings
+	setUp   bool                     // the first version is installed, and options have its Image
 }
 
 // openPrograms opens each distinct source of the nodes once, and then that of each bystander, last first. The scenario's digest
@@ -37,7 +41,7 @@ func (c *Cluster) openPrograms(ctx context.Context, builder *executable.Builder)
 	in := installer{Cluster: c, builder: builder, opened: map[executable.Source]*program{}, checked: map[string]bool{}}
 	for i, o := range c.NodeOptions() {
 		n := c.Nodes[i]
-		m := &machine{options: o, mounts: n.Group.Mounts, expand: c.Scope(n.ID, nil).Expand}
+		m := &machine{options: o, files: n.Group.Files, mounts: n.Group.Mounts, expand: c.Scope(n.ID, nil).Expand}
 		for _, v := range n.Versions {
 			if err := in.installCommand(ctx, m, v); err != nil {
 				return err
@@ -57,17 +61,66 @@ func (c *Cluster) openPrograms(ctx context.Context, builder *executable.Builder)
 func (in *installer) installCommand(ctx context.Context, m *machine, cmd *Command) error {
 	mounts := map[string]string{}
 	maps.Copy(mounts, m.mounts)
-	if err := in.openProgram(ctx, m, cmd, mounts); err != nil {
-		return err
+	commands := withSidecars(cmd)
+	for _, each := range commands {
+		if err := in.openProgram(ctx, m, each, mounts); err != nil {
+			return err
+		}
 	}
-	if cmd.Source.Native || cmd.Root+cmd.User != "" || len(mounts) > 0 {
+	setup := collect.Map(cmd.Setup, func(args []string) []string { return collect.Map(args, m.expand) })
+	for _, args := range setup {
+		in.mountNamedFiles(args, cmp.Or(cmd.Workdir, cmd.Env["PWD"]), mounts)
+	}
+	if cmd.IsNative() || cmd.Root+cmd.User != "" || len(mounts)+len(setup)+len(cmd.Sidecars) > 0 {
 		root, err := in.builder.OpenRoot(cmd.Root, mounts)
 		if err != nil {
 			return in.ErrorAt(cmd.FindField("root"), "%v", err)
 		}
 		cmd.root = root
 	}
-	return in.checkCommand(m, cmd)
+	if !m.setUp && len(setup) > 0 {
+		if err := in.runSetup(m, cmd, setup); err != nil {
+			return err
+		}
+	}
+	m.setUp = true
+	cmd.image = m.options.Image
+	for _, each := range commands {
+		each.root = cmd.root
+		if err := in.checkCommand(m, each); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runSetup gives a machine its image. The commands do not see the files and variables that use a setting: a copy of the default
+// value would silently be that of every seed.
+func (in *installer) runSetup(m *machine, cmd *Command, setup [][]string) error {
+	o := in.describeStart(m, cmd)
+	o.Files = maps.Clone(o.Files)
+	for setting := range in.Settings {
+		placeholder := "{" + setting + "}"
+		maps.DeleteFunc(o.Files, func(name, _ string) bool { return strings.Contains(m.files[name], placeholder) })
+		o.Env = slices.DeleteFunc(o.Env, func(variable string) bool {
+			name, _, _ := strings.Cut(variable, "=")
+			return strings.Contains(cmd.Env[name], placeholder)
+		})
+	}
+	image, err := guest.RunSetup(o, setup, in.builder.Progress)
+	if err == nil {
+		m.options.Image = image
+		return nil
+	}
+	field := cmd.FindField("setup")
+	failed, known := errors.AsType[*provision.SetupError](err)
+	if !known {
+		return in.explainRefusal(cmd, field, "", err)
+	}
+	if len(setup) > 1 {
+		field = fmt.Sprintf("%s[%d]", field, failed.Index)
+	}
+	return in.explainRefusal(cmd, field, setup[failed.Index][0], err)
 }
 
 // openProgram adds the host's files that a command needs to mounts.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,7 +10,6 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/stall"
 	"github.com/seedbed-sim/seedbed/harness"
-	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -21,21 +21,34 @@ const preemptedShare = sim.Million / 2
 // addPreemption has a space draw goroutine schedules. A hold is a short pause of one
 // goroutine, so a program that need not survive pauses gets none.
 func (c *Cluster) addPreemption(s *nemesis.Space) {
-	if !c.Faults.NoPreemption {
+	if !c.Faults.NoPreemption && len(c.listPreemptible()) > 0 {
 		pauses := slices.ContainsFunc(s.Faults, func(k nemesis.FaultKind) bool { return k.Kind == "pause" })
 		s.Preemption = preemptplan.Space{Share: preemptedShare, ExactTimers: c.Faults.ExactTimers || !pauses}
 	}
+}
+
+// listPreemptible names the machines whose goroutines a plan can switch, which needs WebAssembly.
+func (c *Cluster) listPreemptible() (names []string) {
+	for _, n := range c.Nodes {
+		if slices.ContainsFunc(n.Versions, func(v *Command) bool { return !v.IsNative() }) {
+			names = append(names, n.Name)
+		}
+	}
+	for _, b := range c.Bystanders {
+		if b.Autonomous && !b.IsNative() {
+			names = append(names, b.Name)
+		}
+	}
+	return names
 }
 
 func (c *Cluster) checkPlannedSwitches(p nemesis.Plan) error {
 	if p.Preemption == nil {
 		return nil
 	}
-	known := collect.Map(c.Nodes, func(n *Node) string { return n.Name })
-	for _, b := range c.Bystanders {
-		if b.Autonomous {
-			known = append(known, b.Name)
-		}
+	known := c.listPreemptible()
+	if len(known) == 0 && len(p.Preemption.Switches) > 0 {
+		return errors.New("preemption.switches: all programs are native, and their threads are scheduled by the plan's seed; remove this")
 	}
 	for i, s := range p.Preemption.Switches {
 		if !slices.Contains(known, s.Node) {

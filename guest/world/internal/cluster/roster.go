@@ -27,6 +27,8 @@ type roster struct {
 	operators [len(operatorNames)]*operator // nil if the cluster has no actions
 	// AskClient has the client program perform a request at a node. Its load sets it; actions with Client need it.
 	AskClient func(p *sim.Proc, node sim.NodeID, r *workload.Request) workload.Reply
+
+	sidecars map[sidecarKey]*life // also those of bystanders
 }
 
 // Membership is a node's relation to its group. While it is joining or leaving, the group may or may not count it.
@@ -108,24 +110,25 @@ func (ro *roster) Healthy(g *Group) []sim.NodeID {
 }
 
 // supervise has the plan decide what a node runs, and when.
-func (ro *roster) supervise(n *nodeState, o *guest.Options) {
-	if len(ro.cluster.Settings) > 0 {
-		o.Files = ro.cluster.expandFiles(n.launch)
+func (r *Run) supervise(n *nodeState, o *guest.Options) {
+	if len(r.cluster.Settings) > 0 {
+		o.Files = r.cluster.expandFiles(n.launch)
 	}
 	o.Files = maps.Clone(o.Files) // a join changes them
 	n.files = o.Files
 	o.Launch = func(o *guest.Options) *guest.Program {
-		if n.held || ro.findAwaitedGroup(n.Group) != nil {
+		if n.held || r.findAwaitedGroup(n.Group) != nil {
 			return nil
 		}
 		cmd := n.Versions[n.version]
-		o.Args, o.Env = ro.cluster.expandLaunch(n.launch)
+		o.Args, o.Env = r.cluster.expandLaunch(n.launch)
 		cmd.configure(o)
-		n.command, n.started = ro.cluster.FormatCommandLine(o.Args), n.version
+		o.Sidecars = r.describeSidecars(n.ID, cmd, n.launch, o)
+		n.command, n.started = r.cluster.FormatCommandLine(o.Args), n.version
 		n.starts++
-		ro.countVersionStart(n)
+		r.countVersionStart(n)
 		if n.Group.Ready == (Readiness{}) {
-			ro.markReady(n)
+			r.markReady(n)
 		}
 		return cmd.program.Code
 	}

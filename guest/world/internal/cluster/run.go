@@ -52,7 +52,7 @@ func (c *Cluster) NewRun(r *harness.Run) *Run {
 // build adds all machines and checks. Their order decides the ids of machines and the order of simultaneous steps, and so the hash.
 func (r *Run) build(nodes []guest.Options) {
 	c := r.cluster
-	for _, v := range listVersions(c.Nodes) {
+	for _, v := range withSidecars(listVersions(c.Nodes)...) {
 		expectAssertions(r.Run, v.program.Assertions)
 	}
 	watchAssertions(r.Run)
@@ -91,6 +91,7 @@ func (r *Run) build(nodes []guest.Options) {
 
 func (r *Run) addNode(n *nodeState, o guest.Options, drivers []Driver) {
 	n.Versions[0].configure(&o)
+	o.Sidecars = r.describeSidecars(n.ID, n.Versions[0], n.launch, &o)
 	o.Contact = func(peer sim.NodeID) { r.CountContact(n.ID, peer) }
 	o.Preemption = preemptNode(r.Run, n.Node)
 	o.AssertOpened = countHeardSDKs(r.Run, n.Versions...)
@@ -118,7 +119,9 @@ func (r *Run) addNode(n *nodeState, o guest.Options, drivers []Driver) {
 // the program reports assertions.
 func (r *Run) StartBystander(b *Bystander, configure func(id sim.NodeID, o *guest.Options)) sim.NodeID {
 	c := r.cluster
-	expectAssertions(r.Run, b.program.Assertions)
+	for _, cmd := range withSidecars(b.Command) {
+		expectAssertions(r.Run, cmd.program.Assertions)
+	}
 	o := c.bystanderOptions(b)
 	o.AssertOpened = countHeardSDKs(r.Run, b.Command)
 	o.Line = r.HandleOutputLine
@@ -126,7 +129,9 @@ func (r *Run) StartBystander(b *Bystander, configure func(id sim.NodeID, o *gues
 	if b.Autonomous {
 		o.Preemption = preemptexec.NewNode(newPreemptionConfig(r.Run, b.Name)) // without holds, which are faults
 	}
-	configure(sim.NodeID(r.World.Nodes()+1), &o)
+	id := sim.NodeID(r.World.Nodes() + 1)
+	o.Sidecars = r.describeSidecars(id, b.Command, launch{id: 1, settings: r.Plan.Settings}, &o)
+	configure(id, &o)
 	return r.AddBystander(b.program.Code.Nodes(o))
 }
 

@@ -51,7 +51,7 @@ func (c *Cluster) Describe(name string) *harness.Scenario {
 	for _, l := range c.Loads {
 		l.Describe(s)
 	}
-	s.Evidence = slices.Concat(s.Evidence, c.stateServiceEvidence(), c.stateUpgradeEvidence(), c.stateSettingEvidence())
+	s.Evidence = slices.Concat(s.Evidence, c.stateServiceEvidence(), c.stateUpgradeEvidence(), c.stateSettingEvidence(), c.stateSidecarEvidence())
 	c.extendWithServices(s)
 	c.addPreemption(&s.Space)
 	return s

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -189,10 +190,18 @@ func (ro *roster) countVersionStart(n *nodeState) {
 	earlier.version--
 	earlierArgs, earlierEnv := ro.cluster.expandLaunch(earlier)
 	args, env := ro.cluster.expandLaunch(n.launch)
-	sameCode := n.Versions[n.version].program.Checksum == n.Versions[earlier.version].program.Checksum
+	sameCode := n.Versions[n.version].hasSameCode(n.Versions[earlier.version])
 	if !sameCode || !slices.Equal(args[1:], earlierArgs[1:]) || !slices.Equal(env, earlierEnv) {
 		ro.run.Situation(versionDiffers(n.Group, n.version))()
 	}
+}
+
+// hasSameCode compares all but the arguments and variables of the main program.
+func (cmd *Command) hasSameCode(other *Command) bool {
+	return cmd.program.Checksum == other.program.Checksum && cmd.root == other.root && cmd.User == other.User &&
+		slices.EqualFunc(cmd.Sidecars, other.Sidecars, func(a, b Sidecar) bool {
+			return a.hasSameCode(b.Command) && slices.Equal(a.Args, b.Args) && maps.Equal(a.Env, b.Env)
+		})
 }
 
 // IgnoredField explains a field of the spec that no node inherits.
