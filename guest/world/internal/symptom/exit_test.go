@@ -52,3 +52,9 @@ func TestRewordingAnExitKeepsItsSymptom(t *testing.T) {
 		assert.Equal(t, []string{want}, got, way)
 	}
 }
+
+func TestProgramsOwnWordsIdentifyItsExit(t *testing.T) {
+	const lastLine = "2000/01/01 00:00:12 key a: lost v17"
+	assert.Equal(t, "key #: lost #", symptom.Of(symptom.IdentifyExit(nil, guest.Ended{Code: 1}, lastLine)))
+	assert.Equal(t, "panic: index #", symptom.Of(symptom.IdentifyExit(nil, guest.Ended{Code: 2, Why: "panic: index 7"}, lastLine)))
+}
