@@ -138,6 +138,7 @@ func (v *verifier) prepare(scenario string) error {
 	if err := v.Resolve(); err != nil {
 		return err
 	}
+	v.WarnOfChangedFiles()
 	bare := v.Plan
 	bare.Build, bare.Baseline = "", nemesis.Baseline{}
 	for _, text := range v.Scenario.Warnings(bare) {
@@ -224,6 +225,7 @@ func (v *verifier) renewFinding(failure *harness.Failure, now nemesis.Baseline) 
 		f.Commands = replay.Commands{Seed: line, Plan: line} // no seed draws this plan
 	}
 	f.Digest, f.Rate = now.Digest, replay.NewRate(now)
+	f.RecordRootFiles(v.Scenario)
 	return f
 }
 

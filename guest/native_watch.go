@@ -80,6 +80,9 @@ func (n *node) reportCrash(e *execution, crash native.Crash) {
 	if crash.InCrashHandler {
 		stack = stack.TrimCrashHandler()
 	}
+	const maxFrames = 100         // as in the traceback of a Go panic
+	stack = slices.Compact(stack) // of a recursion
+	stack = stack[:min(len(stack), maxFrames)]
 	n.machine.Emit(unwind.Died{Command: crash.Thread.Command, PID: crash.Thread.PID, Signal: crash.SignalName, Stack: stack, Sidecar: e.sidecar})
 	for _, frame := range stack { // for a crash that is allowed, and so has no finding
 		n.machine.Logf("\tat %s", frame)

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -21,12 +22,16 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/host/cputime"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 const tryHelp = `Compile a main package, run it on one node without faults for 30 virtual seconds, and stop it with SIGTERM. The report
 lists the features that cannot run on a node, the packages that are built differently from production, and the system
 calls that failed as unsupported. Arguments after -- go to the program.
+
+Without a package, the words after -- are a Linux command, which runs natively with the host's system directories and
+the files that it names as ./FILE.
 
 Given a cluster spec, run it without faults, and list the properties that were checked and the parts that were
 exercised. Then sabotage the system in ways that no program survives, such as wiping all disks, and report for each
@@ -45,8 +50,10 @@ func runTry(args []string, stdout, stderr io.Writer) (code int, err error) {
 	o := build.Options{Stderr: stderr}
 	t := trial{missing: map[string]int{}}
 	c := &cobra.Command{
-		Use: "try SPEC | PACKAGE [--tags TAGS] [--ldflags FLAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]", Long: tryHelp,
-		Example: cmdline.Examples("try ./cmd/server", "", "try ./cmd/server -- -id n1 -listen :8080", "", "try seedbed.yaml", ""),
+		Use:  "try SPEC | -- COMMAND… | PACKAGE [--tags TAGS] [--ldflags FLAGS] [--env NAME=VALUE]… [-- ARGUMENTS…]",
+		Long: tryHelp,
+		Example: cmdline.Examples("try ./cmd/server", "", "try ./cmd/server -- -id n1 -listen :8080", "", "try seedbed.yaml", "",
+			"try -- redis-server --appendonly yes", "a native command"),
 	}
 	c.Flags().StringVar(&o.Tags, "tags", "", tagsUsage)
 	c.Flags().StringVar(&o.Ldflags, "ldflags", "", ldflagsUsage)
@@ -57,6 +64,13 @@ func runTry(args []string, stdout, stderr io.Writer) (code int, err error) {
 				return fmt.Errorf("%s: try takes a spec alone; set args, env, tags and ldflags in the spec", args[0])
 			}
 			code, err = trySpec(context.Background(), args[0], stdout, stderr)
+			return err
+		}
+		if len(args) > 0 && c.ArgsLenAtDash() == 0 {
+			if o.Tags+o.Ldflags != "" {
+				return errors.New("--tags and --ldflags apply to a Go package; name it before --, or omit them")
+			}
+			code, err = t.tryCommand(args, stdout)
 			return err
 		}
 		if o.Package, t.args, err = splitPackage(c, args); err == nil {
@@ -70,6 +84,9 @@ func runTry(args []string, stdout, stderr io.Writer) (code int, err error) {
 
 func (t *trial) tryPackage(o build.Options, stdout io.Writer) (code int, err error) {
 	built, err := compileProgram(o, stdout)
+	if _, ok := errors.AsType[build.Obstacles](err); ok && buildsNatively(o) {
+		return 2, fmt.Errorf("%w; %s", err, nativeAdvice)
+	}
 	if err != nil {
 		return 2, err
 	}
@@ -84,6 +101,9 @@ func (t *trial) tryPackage(o build.Options, stdout io.Writer) (code int, err err
 	}
 	for _, obstacle := range obstacles {
 		fmt.Fprintf(stdout, "cannot run: %s\n", obstacle)
+	}
+	if len(obstacles) > 0 {
+		fmt.Fprintln(stdout, nativeAdvice)
 	}
 	for _, deviation := range built.Deviations {
 		fmt.Fprintf(stdout, "differs from production: %s\n", deviation)
@@ -108,11 +128,13 @@ func (t *trial) tryPackage(o build.Options, stdout io.Writer) (code int, err err
 type trial struct {
 	name      string
 	args, env []string
+	root      *guest.Root // of a native command
 
 	lines   []string
 	printed int
 	missing map[string]int // how often each unsupported system call was made
 	state   guest.State    // before it was stopped
+	deaths  []unwind.Died
 	disk    disksim.Stats
 	cpu     time.Duration
 	code    int
@@ -127,6 +149,7 @@ func (t *trial) runProgram(program *guest.Program) {
 		return disk
 	}})
 	defer w.Close()
+	sim.On(w, func(_ *sim.Step, died unwind.Died) { t.deaths = append(t.deaths, died) })
 	var end *guest.Ended
 	var ended clock.Time
 	w.Watch(func(s *sim.Step) {
@@ -135,7 +158,7 @@ func (t *trial) runProgram(program *guest.Program) {
 		}
 	})
 	w.Add(program.Nodes(guest.Options{
-		Name: "n1", Args: append([]string{t.name}, t.args...), Env: t.env, Hosts: map[string]sim.NodeID{"n1": node}, Again: -1,
+		Name: "n1", Args: append([]string{t.name}, t.args...), Env: t.env, Hosts: map[string]sim.NodeID{"n1": node}, Again: -1, Root: t.root,
 		Unsupported: func(call string) { t.missing[call]++ },
 		Line: func(_ sim.Env, line string) {
 			if t.printed++; len(t.lines) == shown {
@@ -167,6 +190,7 @@ func (t *trial) writeReport(w io.Writer) {
 	} else {
 		fmt.Fprintf(w, "  it exited with code %d%s\n", t.state.Code, formatCause(t.state.Why))
 	}
+	t.writeDeaths(w)
 	if len(t.state.Listens) > 0 {
 		fmt.Fprintf(w, "  it listens on %s\n", strings.Trim(fmt.Sprint(t.state.Listens), "[]"))
 	}
@@ -178,6 +202,9 @@ func (t *trial) writeReport(w io.Writer) {
 	}
 	for _, call := range slices.Sorted(maps.Keys(t.missing)) {
 		fmt.Fprintf(w, "  the system call %s is not supported, and failed (%d×)\n", call, t.missing[call])
+	}
+	if t.root != nil && len(t.missing) == 0 {
+		fmt.Fprintln(w, "  it made no unsupported system call")
 	}
 	switch {
 	case t.stopped > 0:

@@ -74,7 +74,16 @@ func (a *App) OpenSource(source replay.Source, mode openMode) (Input, error) {
 			a.Warnf("%s: %s", run.File, text)
 		}
 	}
-	return Input{a, run}, nil
+	in := Input{a, run}
+	in.WarnOfChangedFiles()
+	return in, nil
+}
+
+// WarnOfChangedFiles names the files of the host that differ from those of the run's finding. The run must be resolved.
+func (in Input) WarnOfChangedFiles() {
+	if text := in.DescribeChangedFiles(); text != "" {
+		in.Warnf("%s: %s", in.File, text)
+	}
 }
 
 // Choice holds the flags that, together with a command's arguments, name a run.

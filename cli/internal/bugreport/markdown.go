@@ -87,7 +87,7 @@ func (r *Report) formatVersions() string {
 func (r *Report) formatStacks() string {
 	var blocks []string
 	add := func(title string, stack unwind.Stack) {
-		if !slices.ContainsFunc(stack, func(f unwind.Frame) bool { return f.Function != "" }) {
+		if !slices.ContainsFunc(stack, func(f unwind.Frame) bool { return f.Function != "" || f.Module != "" }) {
 			return
 		}
 		lines := []string{title}
@@ -95,7 +95,7 @@ func (r *Report) formatStacks() string {
 			stack = stack[first-1:] // one frame of the standard library names the call
 		}
 		for _, f := range stack {
-			lines = append(lines, fmt.Sprintf("  %s  %s:%d", f.Name(), f.File, f.Line))
+			lines = append(lines, fmt.Sprintf("  %s  %s", cmp.Or(f.Name(), "?"), f.Location()))
 		}
 		blocks = append(blocks, abridge(strings.Join(lines, "\n"), 1+mostFrames))
 	}

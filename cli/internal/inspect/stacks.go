@@ -18,7 +18,8 @@ import (
 
 const stacksHelp = `Show the goroutines of real programs at the end of a run, or at any step or virtual time. Equal stacks are counted once,
 with what they wait for, since when, and where they were created. The longest waits come first. A node whose program
-has ended shows the goroutines that the program had last.
+has ended shows the goroutines that the program had last. A native program shows its threads instead, each with its
+process and the system call in which it is blocked.
 
 --suspects shows only the goroutines that may explain a hang at the end of the run, most suspect first.
 

@@ -64,12 +64,14 @@ func decodeFile(text string) *fileop.Event {
 	return &file
 }
 
-// DecodeSite returns the calls of a fileop.Event.Site, innermost first and without function names.
+// DecodeSite returns the calls of a fileop.Event.Site, innermost first. Each has a position or, if its binary has no lines, a function.
 func DecodeSite(site string) (calls unwind.Stack) {
 	for position := range strings.SplitSeq(site, " ← ") {
-		if i := strings.LastIndexByte(position, ':'); i > 0 {
-			line, _ := strconv.Atoi(position[i+1:]) // 0 stands for an unknown line
+		i := strings.LastIndexByte(position, ':')
+		if line, err := strconv.Atoi(position[i+1:]); i > 0 && err == nil {
 			calls = append(calls, unwind.Frame{File: position[:i], Line: line})
+		} else if position != "" {
+			calls = append(calls, unwind.Frame{Function: position})
 		}
 	}
 	return calls
@@ -106,7 +108,7 @@ func DecodeSignature(signature string) nemesis.Baseline {
 }
 
 // panicPosition is the part of a panic's symptom that changes when a line is added above the panic or one of its callers.
-var panicPosition = regexp.MustCompile(`:\d+\)|, stack [0-9a-f]+$`)
+var panicPosition = regexp.MustCompile(`:\d+\)|\+0x[0-9a-f]+|, stack [0-9a-f]+$`)
 
 // IsSameSymptom compares symptoms from two builds of a program.
 func IsSameSymptom(a, b string) bool {

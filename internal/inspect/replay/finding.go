@@ -34,6 +34,7 @@ type Finding struct {
 	Digest        string      `json:"digest,omitempty"` // of real programs: see harness.Scenario
 	Rate          *Rate       `json:"rate,omitempty"`   // absent until verify --record measures it
 	Commands      Commands    `json:"commands"`
+	RootFiles     []RootFile  `json:"root_files,omitempty"` // absent until the sweep is over
 
 	Plan nemesis.Plan `json:"-"` // Encode writes it as "plan"
 }

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
 	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
@@ -116,24 +118,27 @@ func (r *logReader) findFileStack(node string, f *fileop.Event) unwind.Stack {
 // findStackAt returns the stack of a goroutine that is at a call site, or nil. A sync is reported when it completes, so its
 // goroutine is not the running one.
 func findStackAt(node sim.Node, site string) unwind.Stack {
-	target, ok := node.(unwind.Target)
-	if !ok {
-		return nil
-	}
-	p, _ := target.Suspend()
-	if p == nil {
-		return nil
-	}
 	calls := event.DecodeSite(site)
 	isAtSite := func(s unwind.Stack) bool {
 		return !slices.ContainsFunc(calls, func(call unwind.Frame) bool {
-			return !slices.ContainsFunc(s, func(f unwind.Frame) bool { return f.Position() == call.Position() })
+			return !slices.ContainsFunc(s, func(f unwind.Frame) bool { return f.Site() == call.Site() })
 		})
 	}
-	if s := p.CallStack(); isAtSite(s) {
+	if s := stacks.CallStack(node); isAtSite(s) {
 		return s
 	}
-	for _, g := range p.Goroutines(p.FindList()) {
+	var others []unwind.Goroutine
+	if target, ok := node.(unwind.NativeTarget); ok {
+		others = target.Threads()
+	}
+	if target, ok := node.(unwind.Target); ok {
+		if p, _ := target.Suspend(); p != nil {
+			for _, g := range p.Goroutines(p.FindList()) {
+				others = append(others, g)
+			}
+		}
+	}
+	for _, g := range others {
 		if isAtSite(g.Stack) {
 			return g.Stack
 		}
@@ -150,11 +155,14 @@ func isQuoted(detail, line string) bool {
 // loggerFunction matches the customary names of functions that log.
 var loggerFunction = regexp.MustCompile(`(?i)\.(?:log|f?print|trace|debug|info|notice|warn|warning|error|fatal|panic|msg)(?:f|ln|w|context|attrs)?$`)
 
+// nativeLogger matches their names in C, such as serverLog, log_error and PostgreSQL's errfinish.
+var nativeLogger = regexp.MustCompile(`^(?:\w*[a-z]Log(?:Raw)?|\w+_log|log_\w+|errfinish|EmitErrorReport)$`)
+
 // findLogger returns the index of the outermost frame that logs, or -1.
 func findLogger(s unwind.Stack) int {
 	const deepest = 16
 	for i, f := range slices.Backward(takeFirst(s, deepest)) {
-		if loggerFunction.MatchString(f.Function) {
+		if loggerFunction.MatchString(f.Function) || f.Module != "" && nativeLogger.MatchString(f.Function) {
 			return i
 		}
 	}
@@ -171,18 +179,31 @@ func attachPanicStacks(log []entry) {
 		if first.Kind != runlog.Output || first.Level != logline.Fatal && !strings.Contains(first.Text, "panic serving ") {
 			continue
 		}
-		var lines []string
-		end := i + 1
-		for ; end < len(log) && log[end].Kind == runlog.Output && log[end].Node == first.Node && log[end].Step == first.Step; end++ {
-			lines = append(lines, log[end].Text)
-		}
-		if stack := ParseTraceback(lines); len(stack) > 0 {
+		lines := listFollowingLines(first, log[i+1:])
+		if stack := ParseTraceback(collect.Map(lines, func(e *entry) string { return e.Text })); len(stack) > 0 {
 			first.stack = stack
-			for k := i + 1; k < end; k++ {
-				log[k].template, log[k].Level = "", logline.None
+			for _, e := range lines {
+				e.template, e.Level = "", logline.None
 			}
 		}
 	}
+}
+
+// listFollowingLines returns the output that may belong to a line. A native Go program takes several steps to print its panic.
+func listFollowingLines(first *entry, rest []entry) (lines []*entry) {
+	const maxPrintingTime = time.Second
+	spansSteps := logline.BeginsGoCrash(first.Text)
+	for i := range rest {
+		switch e := &rest[i]; {
+		case e.Step != first.Step && (!spansSteps || e.At.Sub(first.At) > maxPrintingTime):
+			return lines
+		case e.Node == first.Node && e.Kind == runlog.Output:
+			lines = append(lines, e)
+		case !spansSteps, e.Node == first.Node && e.Kind != runlog.Disk:
+			return lines
+		}
+	}
+	return lines
 }
 
 var tracebackPosition = regexp.MustCompile(`^\t(.+\.(?:go|s)):(\d+)(?: .*)?$`)

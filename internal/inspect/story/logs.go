@@ -197,6 +197,9 @@ func (r *run) findViolatingLine() *entry {
 
 // proposeViolation places the violation, with the code that logged it or panicked. The headline has its text.
 func (r *run) proposeViolation() []Event {
+	if events := r.proposeFatalSignal(); events != nil {
+		return events
+	}
 	e := Event{Kind: Violation, Step: r.end, At: r.endAt, Text: "the violation", priority: essential, order: lastInStep}
 	if r.header.Node != sim.Nobody {
 		e.Nodes = []string{r.name(r.header.Node)}
@@ -208,7 +211,7 @@ func (r *run) proposeViolation() []Event {
 		return append([]Event{e}, r.proposeFirstRepeat(line)...)
 	case line != nil:
 		e.Nodes, e.Stack, e.Text = []string{line.Node}, line.stack, "the violation is logged"
-		if line.Level == logline.Fatal && strings.Contains(line.Text, "panic") {
+		if line.Level == logline.Fatal && (strings.Contains(line.Text, "panic") || strings.HasPrefix(line.Text, "SIG")) {
 			e.Text = "the violation: it panics"
 			e.panics = true
 		}

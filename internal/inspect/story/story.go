@@ -122,7 +122,7 @@ func Tell(in Input) (*Story, error) {
 		focus = s.Suspects[0].Since.Step
 	}
 	files := r.proposeFileEvents()
-	events := slices.Concat(r.proposeFaults(focus), r.proposeExits(), files, r.proposeLogLines(s.Unusual, files),
+	events := slices.Concat(r.proposeFaults(focus), r.proposeExits(), r.proposeDeaths(), files, r.proposeLogLines(s.Unusual, files),
 		r.proposeSwitches(), proposeGoroutines(s.Suspects), r.proposeRequests(), r.proposeJump(in.Chance), r.proposeViolation())
 	events = append(events, r.proposeObjectRequests()...)
 	s.Events = selectEvents(append(events, r.proposeCitedSteps(in.Trace)...), s.countFreeLines())

@@ -107,7 +107,7 @@ func (e *Event) countStackLines() int {
 func (e *Event) formatFrames() (texts []string) {
 	const mostFrames = 6
 	frames, lead := e.Stack.Own(), "at"
-	if len(frames) == 0 && e.Kind == Goroutines {
+	if len(frames) == 0 && (e.Kind == Goroutines || e.panics) {
 		frames = e.Stack
 	}
 	frames = slices.DeleteFunc(slices.Clone(frames), func(f unwind.Frame) bool { return strings.HasPrefix(f.Function, "golang.org/x/sys/") })
@@ -117,7 +117,7 @@ func (e *Event) formatFrames() (texts []string) {
 	case e.Kind == Violation && !e.panics:
 		frames = takeFirst(frames, 2)
 	case e.File != nil && e.countStackLines() == 1: // a short stack must get past the wrappers of system calls
-		frames = slices.CompactFunc(frames, func(a, b unwind.Frame) bool { return a.File == b.File })
+		frames = slices.CompactFunc(frames, func(a, b unwind.Frame) bool { return a.File != "" && a.File == b.File })
 	}
 	if e.Kind == Loss && e.File.Op == fileop.Write {
 		lead = "written at"
@@ -125,7 +125,11 @@ func (e *Event) formatFrames() (texts []string) {
 	previous := ""
 	for _, f := range takeFirst(frames, mostFrames) {
 		text := f.Position()
-		if pkg, name, _ := strings.Cut(receiver.ReplaceAllString(f.Name(), "$1"), "."); name != "" {
+		if f.File == "" {
+			text = f.Site()
+		} else if !f.IsGo() && f.Module != "" {
+			text = f.String()
+		} else if pkg, name, _ := strings.Cut(receiver.ReplaceAllString(f.Name(), "$1"), "."); name != "" {
 			if pkg != previous {
 				name, previous = pkg+"."+name, pkg
 			}

@@ -34,6 +34,13 @@ func (f Frame) IsStandard() bool {
 		return f.isNativeRuntime()
 	}
 	root, _, _ := strings.Cut(f.File, "/")
+	if f.Module != "" && path.IsAbs(f.File) { // built without -trimpath
+		root, _, _ = strings.Cut(f.Function, "/")
+		root, _, _ = strings.Cut(root, ".")
+		if !strings.Contains(f.File, "/src/") {
+			return false // such as go.etcd.io in the module cache
+		}
+	}
 	return slices.Contains(standardRoots, root) || f.File == "_testmain.go"
 }
 
@@ -50,22 +57,27 @@ func (f Frame) Name() string {
 }
 
 // Position is the file's base name and the line: "server.go:41".
-func (f Frame) Position() string { return path.Base(f.Location()) }
+func (f Frame) Position() string {
+	_, base := path.Split(f.Location())
+	return base
+}
 
-// Location is the file with the line, or else the module with the offset.
+// Location is the file with the line, or else the module with the offset. It is empty if only the function is known.
 func (f Frame) Location() string {
 	switch {
 	case f.File != "":
 		return fmt.Sprintf("%s:%d", f.File, f.Line)
 	case f.Module != "":
 		return fmt.Sprintf("%s+%#x", f.Module, f.Offset)
+	case f.Function != "":
+		return ""
 	}
 	return fmt.Sprintf("%#x", f.Offset)
 }
 
 func (f Frame) String() string {
-	if f.Function == "" {
-		return f.Position()
+	if f.Function == "" || f.Location() == "" {
+		return f.Site()
 	}
 	return f.Name() + " (" + f.Position() + ")"
 }

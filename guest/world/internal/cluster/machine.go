@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/internal/provision"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/host/namedfiles"
 )
 
 // installer opens the programs of a cluster, gives them their files, and checks that they can start.
@@ -69,7 +70,7 @@ func (in *installer) installCommand(ctx context.Context, m *machine, cmd *Comman
 	}
 	setup := collect.Map(cmd.Setup, func(args []string) []string { return collect.Map(args, m.expand) })
 	for _, args := range setup {
-		in.mountNamedFiles(args, cmp.Or(cmd.Workdir, cmd.Env["PWD"]), mounts)
+		maps.Copy(mounts, namedfiles.Find(args, in.builder.Dir, cmp.Or(cmd.Workdir, cmd.Env["PWD"])))
 	}
 	if cmd.IsNative() || cmd.Root+cmd.User != "" || len(mounts)+len(setup)+len(cmd.Sidecars) > 0 {
 		root, err := in.builder.OpenRoot(cmd.Root, mounts)
@@ -138,36 +139,9 @@ func (in *installer) openProgram(ctx context.Context, m *machine, cmd *Command, 
 	maps.Copy(mounts, cmd.program.Mounts)
 	if cmd.Source.Command != "" {
 		args, _ := in.ExpandCommand(cmd, m.expand)
-		in.mountNamedFiles(args, cmd.Workdir, mounts)
+		maps.Copy(mounts, namedfiles.Find(args, in.builder.Dir, cmd.Workdir))
 	}
 	return nil
-}
-
-// mountNamedFiles makes the files beside the spec that a command line names appear at the same paths, seen from the working directory.
-// Those are paths that begin with ./ or ../, also inside a word, and the first operand if it is a file, as in "python3 server.py".
-func (in *installer) mountNamedFiles(args []string, workdir string, mounts map[string]string) {
-	mount := func(name string, mayBeDirectory bool) {
-		hostPath := in.builder.HostPath(name)
-		info, err := os.Stat(hostPath)
-		isAncestor := strings.Trim(path.Clean(name), "./") == ""
-		if err == nil && !path.IsAbs(name) && !isAncestor && (info.Mode().IsRegular() || info.IsDir() && mayBeDirectory) {
-			mounts[path.Join("/", workdir, name)] = hostPath
-		}
-	}
-	if strings.Contains(args[0], "/") {
-		mount(args[0], false)
-	}
-	if i := slices.IndexFunc(args[1:], func(word string) bool { return !strings.HasPrefix(word, "-") }); i >= 0 {
-		mount(args[1+i], false)
-	}
-	isSeparator := func(c rune) bool { return strings.ContainsRune(" \t\n=:,;&|<>()'\"*", c) }
-	for _, word := range args {
-		for _, name := range append(strings.FieldsFunc(word, isSeparator), word) {
-			if strings.HasPrefix(name, "./") || strings.HasPrefix(name, "../") {
-				mount(name, true)
-			}
-		}
-	}
 }
 
 // describeStart returns the options with which a machine starts a command.

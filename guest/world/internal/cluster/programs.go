@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world/internal/symptom"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/check/workload"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -34,6 +35,7 @@ type life struct {
 	panics  symptom.PanicLog
 	since   clock.Time // of the latest start
 	runs    bool
+	crashed bool // a process of the latest start has died of a bug, and not of a fault
 	ends    int
 	last    guest.Ended
 	cause   string // replaces last.Why in symptoms
@@ -68,9 +70,17 @@ func watchPrograms(ro *roster, rules *outputRules) harness.Progress {
 		switch f := s.Payload.(type) {
 		case guest.Started:
 			l.since, l.runs = s.At, true
+			l.crashed = false
 			l.startSteps = append(l.startSteps, r.World.Steps())
 			limits.Hold()
 			noPanic.Hold()
+		case unwind.Died:
+			if p := l.panics.TakeCrash(f); p != nil {
+				l.crashed = true
+				rules.checkPanic(s.Node, p, noPanic)
+			} else if f.Injected {
+				countProcessKill(ro)
+			}
 		case guest.Ended:
 			l.runs, l.last = false, f
 			l.last.Why = cmp.Or(f.Why, l.said, "it printed nothing")
@@ -105,7 +115,7 @@ func (rule PanicRule) matches(p *symptom.Panic) bool {
 // checkPanic reports a panic unless the cluster allows it. A never rule that matches its message decides first: such rules name
 // particular panics, or excuse them.
 func (o *outputRules) checkPanic(id sim.NodeID, p *symptom.Panic, noPanic *checkers.Property) {
-	allowed := slices.ContainsFunc(o.cluster.AllowPanics, func(rule PanicRule) bool {
+	allowed := p.MayReportDiskError() && o.diskFailed(id) || slices.ContainsFunc(o.cluster.AllowPanics, func(rule PanicRule) bool {
 		return rule.matches(p) && (rule.Excuse == "" || o.isExcused(rule.Excuse, id))
 	})
 	for i, l := range o.cluster.Rules {

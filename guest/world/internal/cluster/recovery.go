@@ -48,6 +48,8 @@ const (
 	idleWatchSteps = 500
 
 	signalExitBase = 128 // plus its number is the exit code after a signal
+	sigkill        = 9
+	sigterm        = 15
 )
 
 // probation is the record of a program's failures since it last exited with 0.
@@ -64,7 +66,7 @@ func (l *life) recordExit(r *harness.Run, end guest.Ended, diskFailed bool) {
 	switch {
 	case end.Code == 0:
 		*p = probation{}
-	case end.Code > signalExitBase && end.Why != "":
+	case end.Code > signalExitBase && end.Why != "" && (!l.crashed || end.Code == signalExitBase+sigkill || end.Code == signalExitBase+sigterm):
 	case now >= r.QuietFrom():
 		p.uptime = max(p.uptime, 2*lived+steady) // timeouts have jitter
 		p.failedAt = now

@@ -43,7 +43,7 @@ func (c *Cluster) Describe(name string) *harness.Scenario {
 		Name: name, Doc: c.Doc, Space: c.faultSpace(), Fits: c.checkPlan, Tail: tail, Memory: shared,
 		Facts: []string{"Started", "Ended"}, Events: programEvents, Tripwires: c.tripwires(), Review: c.reviewSweep,
 		// Each part of a spec that could go unexercised states its evidence: see TestEveryFieldStatesItsEvidence.
-		Evidence: slices.Concat(c.stateContactEvidence(), c.stateRuleEvidence(), c.stateActionEvidence()),
+		Evidence: slices.Concat(c.stateContactEvidence(), c.stateRuleEvidence(), c.stateActionEvidence(), c.stateProcessKillEvidence()),
 	}
 	if !c.Plain || slices.ContainsFunc(c.Bystanders, func(b *Bystander) bool { return !b.Autonomous }) {
 		s.Names = c.nameMachines

@@ -42,7 +42,7 @@ func (s *Service) CanSuffer(kind string) bool {
 	if owner := FindFaultOwner(kind); owner != "" {
 		return owner == s.Kind.Name
 	}
-	return kind != "stop" && kind != "kill" && (s.Suffers == nil || s.Suffers(kind))
+	return kind != "stop" && kind != "kill" && kind != killProcessKind && (s.Suffers == nil || s.Suffers(kind))
 }
 
 // addServiceFaults adds the services' default faults, with their facts and roles.

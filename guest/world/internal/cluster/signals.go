@@ -28,7 +28,6 @@ func init() {
 func (f Stop) String() string { return fmt.Sprintf("Stop{%s}", f.Target) }
 
 func (f Stop) inject(on *nemesis.Scene, id sim.NodeID, _ time.Duration) (heal func()) {
-	const sigterm = 15
 	s := beginSignalling(on, f, id)
 	s.send(func(env sim.Env) { guest.Signal(env, sigterm) })
 	return s.heal
@@ -69,19 +68,14 @@ func (f Kill) String() string {
 }
 
 func (f Kill) inject(on *nemesis.Scene, id sim.NodeID, until time.Duration) (heal func()) {
-	const sigkill = 9
 	s := beginSignalling(on, f, id)
-	kill := func() { s.send(func(env sim.Env) { guest.Signal(env, sigkill) }) }
 	if f.BeforeSync == 0 {
-		kill()
-		if n, ok := on.World.Node(id).(interface{ KillAtEvent() }); ok && s.sent {
-			n.KillAtEvent()
-		}
+		s.killAtOnce()
 		return s.heal
 	}
 	s.send(func(env sim.Env) { guest.KillBeforeSync(env, f.BeforeSync) })
 	now := on.World.Now()
-	on.World.At(now.Add((until-time.Duration(now))/4*3), kill) // does nothing to a program that is dead
+	on.World.At(now.Add((until-time.Duration(now))/4*3), s.kill) // does nothing to a program that is dead
 	return s.heal
 }
 
@@ -112,6 +106,16 @@ func (s *signalling) send(signal func(env sim.Env)) {
 			signal(env)
 		}
 	})
+}
+
+func (s *signalling) kill() { s.send(func(env sim.Env) { guest.Signal(env, sigkill) }) }
+
+// killAtOnce also keeps a program that is causing an event from running until it blocks.
+func (s *signalling) killAtOnce() {
+	s.kill()
+	if n, ok := s.world.Node(s.node).(interface{ KillAtEvent() }); ok && s.sent {
+		n.KillAtEvent()
+	}
 }
 
 // runOnNode has a node do something, as soon as it is not busy or paused. A crash makes it pointless.

@@ -56,7 +56,7 @@ func (c *Cluster) faultSpace() nemesis.Space {
 	}
 	for _, g := range c.Groups {
 		exempt := slices.DeleteFunc(slices.Clone(all), func(kind string) bool {
-			return g.Faults.allows(kind, common) && FindFaultOwner(kind) == ""
+			return g.Faults.allows(kind, common) && FindFaultOwner(kind) == "" && (kind != killProcessKind || c.runsNatively(g))
 		})
 		s.Groups = append(s.Groups, nemesis.Group{
 			Name: cmp.Or(g.Name, "of all nodes"), Nodes: g.Founders, Spares: g.Spares, Tolerates: g.Tolerates, Exempt: exempt,
@@ -114,6 +114,7 @@ func (c *Cluster) commonFaultSpace() nemesis.Space {
 			CrashAfter: sim.Million / 2, // what a killed program leaves in the page cache is at risk only until its next sync
 		})
 	}
+	c.addProcessKills(&s)
 	lasting := slices.DeleteFunc([]string{"crash", "crash", "pause", "isolate", "partition", "clog", "clock_drift", "clock_jump"},
 		func(kind string) bool { return slices.Contains(c.Faults.Without, kind) })
 	if !c.Faults.AllEnd && len(lasting) > 0 {
@@ -161,7 +162,7 @@ func (f GroupFaults) allows(kind string, common []string) bool {
 		return true
 	case f.Only != nil:
 		return slices.Contains(f.Only, kind)
-	case kind == "kill" && !KillsByDefault(f.Without):
+	case (kind == "kill" || kind == killProcessKind) && !KillsByDefault(f.Without):
 		return false
 	}
 	return slices.Contains(common, kind) && !slices.Contains(f.Without, kind)

@@ -4,9 +4,12 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"hash/crc32"
+	"io"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -88,7 +91,22 @@ func (b *Builder) OpenRoot(directory string, mounts map[string]string) (*guest.R
 	if root := b.roots[key]; root != nil {
 		return root, nil
 	}
+	for _, nodePath := range slices.Sorted(maps.Keys(mounts)) {
+		b.digestMountedFile(mounts[nodePath])
+	}
 	root, err := guest.OpenRoot(directory, mounts)
 	b.roots[key] = root
 	return root, err
+}
+
+// digestMountedFile makes an edited script or a rebuilt executable another build of the scenario. Directories may be huge, so only
+// findings record the files that were read from them. An unreadable file is an error once a node reads it.
+func (b *Builder) digestMountedFile(hostPath string) {
+	if info, err := os.Stat(hostPath); err != nil || !info.Mode().IsRegular() {
+		return
+	}
+	if f, err := os.Open(hostPath); err == nil {
+		defer f.Close()
+		_, _ = io.Copy(b.Digest, f)
+	}
 }

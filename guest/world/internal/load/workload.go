@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/symptom"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -115,6 +116,7 @@ type bystander struct {
 	id       sim.NodeID
 	lastLine string
 	panics   symptom.PanicLog
+	crash    *symptom.Panic // the latest of any of its native processes; may be nil
 }
 
 func startBystander(r *cluster.Run, spec *cluster.Bystander, configure func(id sim.NodeID, o *guest.Options)) *bystander {
@@ -131,6 +133,9 @@ func startBystander(r *cluster.Run, spec *cluster.Bystander, configure func(id s
 
 func (b *bystander) watchExit(handle func(end guest.Ended)) {
 	b.run.World.Watch(func(s *sim.Step) {
+		if died, ok := s.Payload.(unwind.Died); ok && s.Node == b.id && died.Sidecar == "" {
+			b.crash = b.panics.TakeCrash(died)
+		}
 		if end, ok := s.Payload.(guest.Ended); ok && s.Node == b.id {
 			handle(end)
 		}
@@ -138,6 +143,10 @@ func (b *bystander) watchExit(handle func(end guest.Ended)) {
 }
 
 func (b *bystander) diagnoseExit(end guest.Ended) string {
+	if b.crash != nil {
+		b.run.Diagnose(b.crash.Diagnosis())
+		return fmt.Sprintf("it exited with code %d: %s", end.Code, b.crash.Message)
+	}
 	return fmt.Sprintf("it exited with code %d after printing: %s", end.Code, symptom.DiagnoseExit(b.run.Run, b.id, end, &b.panics, b.lastLine))
 }
 

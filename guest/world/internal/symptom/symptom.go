@@ -12,6 +12,8 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -25,7 +27,7 @@ var (
 // becomes "key #: lost #".
 func Of(line string) string {
 	const most = 100 // the end of a long line is mostly a dump of values
-	line, _, _ = strings.Cut(line, "\n")
+	line, _, _ = strings.Cut(logline.TrimServerPrefix(line), "\n")
 	line = variableRun.ReplaceAllString(variableWord.ReplaceAllString(line, "#"), "#")
 	line = strings.Join(strings.Fields(strings.TrimLeft(line, "#: \t")), " ")
 	return strings.ToValidUTF8(line[:min(len(line), most)], "")
@@ -40,15 +42,17 @@ func Excerpt(body string) string {
 	return harness.Printable(body)
 }
 
-// Panic is a panic or fatal runtime error that ended a program, as the Go runtime has printed it.
+// Panic is a panic or fatal runtime error that ended a program, as the Go runtime has printed it, or a fatal signal.
 type Panic struct {
 	Message string // "panic: assignment to entry in nil map"
 	Stack   string // the lines after it
+
+	died *unwind.Died // nil unless it is a fatal signal
 }
 
 var (
 	// panicStart may match in the middle of a line, after output without a newline. Nested panics are indented.
-	panicStart      = regexp.MustCompile(`^(?:[^\t].*?)??((?:panic|fatal error): .*)`)
+	panicStart      = regexp.MustCompile(`^(?:[^\t].*?)??((?:panic|fatal error|^SIG[A-Z]+): .*)`)
 	goroutineHeader = regexp.MustCompile(`^goroutine \d+ .*:$`)
 	frameLocation   = regexp.MustCompile(`^\t(.+:\d+)(?: .*)?$`)
 )
@@ -57,11 +61,16 @@ var (
 const mostPanicLines = 250
 
 // PanicLog keeps the output of a program from the latest line that may begin a panic.
-type PanicLog struct{ lines []string }
+type PanicLog struct {
+	lines  []string
+	recent []string // the latest of all lines
+}
 
 func (l *PanicLog) Add(line string) {
+	l.addRecent(line)
 	switch {
-	case (strings.Contains(line, "panic: ") || strings.Contains(line, "fatal error: ")) && panicStart.MatchString(line):
+	case BeginsPanic(line),
+		(strings.Contains(line, "panic: ") || strings.Contains(line, "fatal error: ")) && panicStart.MatchString(line):
 		l.lines = []string{line}
 	case l.lines != nil && len(l.lines) < mostPanicLines:
 		l.lines = append(l.lines, line)
@@ -72,11 +81,11 @@ func (l *PanicLog) Add(line string) {
 // flag, and a program may log the word: a panic is followed by a stack, or by nothing if GOTRACEBACK is none.
 func (l *PanicLog) TakePanic(end guest.Ended) *Panic {
 	lines := l.lines
-	l.lines = nil
+	*l = PanicLog{}
 	switch {
-	case end.Code != 2 || end.Exhausted != "":
+	case end.Code != goPanicExitCode || end.Exhausted != "":
 	case slices.ContainsFunc(lines, goroutineHeader.MatchString), len(lines) == 1 && BeginsPanic(lines[0]):
-		return &Panic{panicStart.FindStringSubmatch(lines[0])[1], strings.Trim(strings.Join(lines[1:], "\n"), "\n")}
+		return &Panic{Message: panicStart.FindStringSubmatch(lines[0])[1], Stack: strings.Trim(strings.Join(lines[1:], "\n"), "\n")}
 	case strings.HasPrefix(end.Why, "wasm error: "): // wazero's text for what would be a segmentation fault on Linux
 		return &Panic{Message: "fatal error: " + end.Why}
 	}
@@ -84,12 +93,16 @@ func (l *PanicLog) TakePanic(end guest.Ended) *Panic {
 }
 
 func BeginsPanic(line string) bool {
-	return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")
+	return logline.BeginsGoCrash(line)
 }
 
 // Diagnosis has one symptom per distinct stack: the panic site, and a hash of all frames. The message is left out, since it may
 // have values in it.
 func (p *Panic) Diagnosis() harness.Diagnosis {
+	if p.died != nil {
+		summary, hash := summarizeSignal(p.died)
+		return harness.Diagnosis{Symptom: fmt.Sprintf("%s, stack %08x", summary, hash), Stack: p.Stack}
+	}
 	frames := p.frames()
 	if len(frames) == 0 {
 		return harness.Diagnosis{Symptom: Of(p.Message), Stack: p.Stack}
@@ -101,6 +114,10 @@ func (p *Panic) Diagnosis() harness.Diagnosis {
 
 // Summary is the message without its values, and the panic site: unrelated nil dereferences have the same message.
 func (p *Panic) Summary() string {
+	if p.died != nil {
+		summary, _ := summarizeSignal(p.died)
+		return summary
+	}
 	symptom := Of(strings.TrimPrefix(p.Message, "panic: "))
 	if frames := p.frames(); len(frames) > 0 {
 		return symptom + ", in " + frames[0]
