@@ -16,6 +16,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/frontend/results"
 	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -161,10 +162,7 @@ func (w workbench) recordRun(ctx context.Context, signature string) (*reproducti
 	if err != nil {
 		return nil, err
 	}
-	about := firstLine(string(out))
-	if len(about) > maxAboutBytes {
-		about = strings.ToValidUTF8(about[:maxAboutBytes], "") + "…"
-	}
+	about := wording.Truncate(firstLine(string(out)), maxAboutBytes)
 	story, err := w.runSelf(ctx, "explain", "--plan", w.path(planFile))
 	if err != nil {
 		story = []byte(err.Error() + "\n")

@@ -89,10 +89,7 @@ func (t Tags) String() string { return strings.Join(t, ",") }
 type Size int64
 
 // UnmarshalYAML implements yaml.Unmarshaler.
-func (s *Size) UnmarshalYAML(n *yaml.Node) (err error) {
-	*s, err = parseSize(n.Value)
-	return err
-}
+func (s *Size) UnmarshalYAML(n *yaml.Node) error { return s.Set(n.Value) }
 
 // Set parses a size such as 256MB.
 func (s *Size) Set(text string) (err error) {

@@ -342,12 +342,7 @@ func merged(layers ...map[string]string) map[string]string {
 
 // findGroup returns nil if there is no such group. The empty name stands for the spec's only group.
 func (r *resolver) findGroup(name string) *group {
-	for _, g := range r.groups {
-		if g.Name == name || name == "" && len(r.Groups) == 1 {
-			return g
-		}
-	}
-	return nil
+	return collect.Find(r.groups, func(g *group) bool { return g.Name == name || name == "" && len(r.Groups) == 1 })
 }
 
 // fieldOf is the path of a group's field, or that of the top-level field that it inherits.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // warnings are about the parts of a spec that have no effect. They are no errors, since released versions accept them.
@@ -54,9 +55,7 @@ type template struct{ path, text string }
 func (r *resolver) listTemplates() (list []template) {
 	add := func(path string, texts []string) {
 		t := template{path: path, text: strings.Join(texts, " ")}
-		if !slices.Contains(list, t) {
-			list = append(list, t)
-		}
+		list = collect.AppendUnique(list, t)
 	}
 	addCommand := func(prefix string, args Words, env map[string]string) {
 		add(prefix+".args", args)
@@ -91,10 +90,7 @@ func (r *resolver) listTemplates() (list []template) {
 
 // listUsedSettings returns the settings whose placeholder is filled in somewhere. The groups' files must have been read.
 func (r *resolver) listUsedSettings() []string {
-	var texts []string
-	for _, t := range r.listTemplates() {
-		texts = append(texts, t.text)
-	}
+	texts := collect.Map(r.listTemplates(), func(t template) string { return t.text })
 	for _, g := range r.groups {
 		texts = slices.AppendSeq(texts, maps.Values(g.resolved.Files))
 	}

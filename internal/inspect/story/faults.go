@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
@@ -48,7 +49,7 @@ func (r *run) proposeFaults(focus uint64) []Event {
 		first = events[len(told)]
 	}
 	return append(told, Event{Kind: Fault, Step: first.Step, At: first.At, Count: omitted, priority: essential, order: -1,
-		Text: fmt.Sprintf("%s omitted; shrink the plan to find those that matter", count(omitted, "other fault"))})
+		Text: fmt.Sprintf("%s omitted; shrink the plan to find those that matter", wording.Plural(omitted, "other fault"))})
 }
 
 func (r *run) listInjections() (faults []*injection) {

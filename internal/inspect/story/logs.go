@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -33,9 +34,8 @@ func (r *run) proposeLogLines(unusual runlog.Unusual, files []Event) (events []E
 	topics := r.listTopics()
 	told := map[string]bool{}
 	tell := func(e *entry, p priority, note string) {
-		i := slices.IndexFunc(topics, func(t topic) bool { return t[0].template == e.template })
-		if i >= 0 && !told[e.template] {
-			told[e.template], events = true, append(events, topics[i].describe(e, p, note))
+		if t := findTopic(topics, e.template); t != nil && !told[e.template] {
+			told[e.template], events = true, append(events, t.describe(e, p, note))
 		}
 	}
 	for _, failed := range files {
@@ -95,10 +95,7 @@ func (r *run) listTopics() (topics []topic) {
 }
 
 func findTopic(topics []topic, template string) topic {
-	if i := slices.IndexFunc(topics, func(t topic) bool { return t[0].template == template }); i >= 0 {
-		return topics[i]
-	}
-	return nil
+	return collect.Find(topics, func(t topic) bool { return t[0].template == template })
 }
 
 // describe tells one line of a topic.

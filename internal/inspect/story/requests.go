@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
@@ -164,7 +165,7 @@ func (r *run) proposeUnanswered() (events []Event) {
 		}
 		e := r.describeRequest(list[0], likely, ", and never responds")
 		if len(list) > 1 {
-			e.Count, e.Text = len(list), fmt.Sprintf("%s, nor to %s", e.Text, count(len(list)-1, "later request"))
+			e.Count, e.Text = len(list), fmt.Sprintf("%s, nor to %s", e.Text, wording.Plural(len(list)-1, "later request"))
 		}
 		if events = append(events, e); last != nil {
 			events = append(events, Event{Kind: Request, Step: last.SentStep, At: last.SentAt, Nodes: e.Nodes, priority: plausible, order: lastInStep - 2,

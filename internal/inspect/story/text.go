@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/seedbed-sim/seedbed/internal/base/wording"
 	"github.com/seedbed-sim/seedbed/internal/contract/fileop"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
@@ -46,7 +47,7 @@ func (s *Story) countFreeLines() int {
 
 func (s *Story) formatTimeline() (lines []string) {
 	if c := s.Chance; c != nil {
-		if lines = append(lines, fmt.Sprintf("chance of failing  %s, from %s", c.Plot(), count(c.Runs, "run"))); c.Jump == nil {
+		if lines = append(lines, fmt.Sprintf("chance of failing  %s, from %s", c.Plot(), wording.Plural(c.Runs, "run"))); c.Jump == nil {
 			lines = append(lines, "  "+c.Summary())
 		}
 	}
@@ -181,13 +182,6 @@ func shorten(text string, most int) string {
 	}
 	tail := most / 3
 	return string(runes[:most-tail-1]) + "…" + string(runes[len(runes)-tail:])
-}
-
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return strconv.Itoa(n) + " " + noun + "s"
 }
 
 func describeCount(n int) string {

@@ -6,6 +6,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // Frame is a function call in progress.
@@ -108,11 +110,7 @@ func (s Stack) Caller() (Frame, bool) {
 
 // String has all frames in one line.
 func (s Stack) String() string {
-	texts := make([]string, len(s))
-	for i, f := range s {
-		texts[i] = f.String()
-	}
-	return strings.Join(texts, " ← ")
+	return collect.Join(s, " ← ", Frame.String)
 }
 
 // hideInternals removes the runtime's internals and generated wrappers, unless there is nothing else.

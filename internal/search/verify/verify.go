@@ -8,14 +8,12 @@ import (
 	"context"
 	"fmt"
 	"regexp"
-	"runtime"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/host/parallel"
 	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/search/perturb"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -135,26 +133,11 @@ func (c *checker) runSchedules(ctx context.Context) error {
 
 // runAll calls run for 0 to n-1 in parallel, and returns the results in order. If ctx ends, it returns a prefix.
 func runAll(ctx context.Context, n, workers int, run func(i int) harness.Result) []*harness.Result {
-	results := make([]*harness.Result, n)
-	var (
-		next  atomic.Int64
-		group sync.WaitGroup
-	)
-	for range min(n, cmp.Or(workers, runtime.GOMAXPROCS(0))) {
-		group.Go(func() {
-			for ctx.Err() == nil {
-				i := int(next.Add(1) - 1)
-				if i >= n {
-					return
-				}
-				res := run(i)
-				res.History, res.Checks = nil, nil // they would keep each run's whole state alive
-				results[i] = &res
-			}
-		})
-	}
-	group.Wait()
-	return results[:min(int(next.Load()), n)]
+	return parallel.Map(ctx, workers, n, func(i int) *harness.Result {
+		res := run(i)
+		res.History, res.Checks = nil, nil // they would keep each run's whole state alive
+		return &res
+	})
 }
 
 func findAlwaysMissed(results []*harness.Result) []nemesis.MissedEvent {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/check/workload"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -211,12 +212,7 @@ func (ro *roster) markReady(n *nodeState) {
 
 // findAwaitedGroup returns a group that keeps g from starting, or nil.
 func (ro *roster) findAwaitedGroup(g *Group) *Group {
-	for _, other := range g.After {
-		if !ro.readyGroups[other] {
-			return other
-		}
-	}
-	return nil
+	return collect.Find(g.After, func(other *Group) bool { return !ro.readyGroups[other] })
 }
 
 // describeUnready says why a node is not ready.
