@@ -71,10 +71,11 @@ type Tasks interface {
 
 // Status is the part of /proc/PID that only the back end knows.
 type Status struct {
-	State                  byte // 'R', 'S' or 'T'
-	Parent, Group, Session int
-	Threads                []int // their IDs, in the order of their creation
-	Running                int   // the ID of the thread that ran last
+	State                         byte // 'R', 'S' or 'T'
+	Parent, Group, Session        int
+	Threads                       []int // their IDs, in the order of their creation
+	Running                       int   // the ID of the thread that ran last
+	IgnoredSignals, CaughtSignals uint64
 }
 
 // SetTasks hands the signals of a forked process to its back end. Exec.Tasks does that for a started one.
@@ -102,7 +103,6 @@ func (p *Process) ReplaceImage(executable *MappedFile, name string, args, env []
 	p.credentials.applyExecutable(executable.file.Node, p.settings.noNewPrivileges != 0)
 	p.settings.name = name
 	p.settings.dumpable = 1
-	p.settings.keepCapabilities = 0
 	p.settings.barriers = 0
 	p.exec.Args = args
 	p.exec.Env = env

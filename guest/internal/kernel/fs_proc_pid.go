@@ -142,6 +142,9 @@ func (p *Process) formatStatus(tid int) string {
 		fmt.Fprintf(&b, "%s:\t%8d kB\n", name, p.memory.Size()>>10)
 	}
 	fmt.Fprintf(&b, "VmSwap:\t       0 kB\nThreads:\t%d\nCapEff:\t%016x\n", len(s.Threads), p.credentials.capabilities().Effective)
+	if p.exec.Tasks != nil {
+		fmt.Fprintf(&b, "SigIgn:\t%016x\nSigCgt:\t%016x\n", s.IgnoredSignals, s.CaughtSignals)
+	}
 	b.WriteString("Cpus_allowed:\t1\nCpus_allowed_list:\t0\n")
 	return b.String()
 }

@@ -21,6 +21,11 @@ type credentials struct {
 	groups []uint32 // sorted, and never modified in place, since forks share it
 	// fileUser is the identity for permission checks, nil for root. updateFileUser derives it after each change of the other fields.
 	fileUser *vfs.User
+
+	// With these, setpriv changes its groups after its user. exec clears them.
+	keepCapabilities uint64 // PR_SET_KEEPCAPS: 0 or 1
+	keptPermitted    bool   // the capabilities are permitted although no user ID is 0
+	raisedEffective  bool   // capset has made them effective although the effective ID is not 0
 }
 
 // idKind selects the user IDs or the group IDs, which obey the same rules.
@@ -50,7 +55,7 @@ func replaceID(old, next uint32) uint32 {
 	return next
 }
 
-func (c *credentials) isPrivileged() bool { return c.ids[userIDs].effective == 0 }
+func (c *credentials) isPrivileged() bool { return c.ids[userIDs].effective == 0 || c.raisedEffective }
 
 // mayTake reports whether the process may pass an ID to setresuid or setresgid.
 func (c *credentials) mayTake(kind idKind, id uint32) bool {
@@ -60,15 +65,23 @@ func (c *credentials) mayTake(kind idKind, id uint32) bool {
 // assignIDs sets those IDs that are not unchangedID, without any check.
 func (c *credentials) assignIDs(kind idKind, realID, effectiveID, savedID uint32) {
 	s := &c.ids[kind]
+	old := *s
 	s.real = replaceID(s.real, realID)
 	s.effective = replaceID(s.effective, effectiveID)
 	s.saved = replaceID(s.saved, savedID)
 	s.file = s.effective
+	if kind == userIDs && old.contains(0) && *s != old {
+		c.keptPermitted = c.keepCapabilities != 0 && !s.contains(0)
+		c.raisedEffective = false
+	}
 	c.updateFileUser()
 }
 
 func (c *credentials) updateFileUser() {
 	c.fileUser = c.newUser(c.ids[userIDs].file, c.ids[groupIDs].file)
+	if c.raisedEffective {
+		c.fileUser = nil
+	}
 }
 
 // realUser is the identity for which access answers.
@@ -116,6 +129,7 @@ func (c *credentials) applyExecutable(n *vfs.Node, noNewPrivileges bool) {
 	if !noNewPrivileges && n.PrivilegeBits()&linux.S_ISGID != 0 {
 		gid = n.GID
 	}
+	*c = credentials{ids: c.ids, groups: c.groups}
 	c.assignIDs(userIDs, unchangedID, uid, uid)
 	c.assignIDs(groupIDs, unchangedID, gid, gid)
 }
@@ -248,12 +262,12 @@ func setGroups(c *call) (int64, error) {
 
 const allCapabilities = 1<<(linux.CAP_LAST_CAP+1) - 1
 
-// capabilities follow from the user IDs alone: a process has all or none.
+// capabilities returns sets that are each full or empty.
 func (c *credentials) capabilities() (sets linux.Capabilities) {
 	if c.isPrivileged() {
 		sets.Effective = allCapabilities
 	}
-	if c.ids[userIDs].contains(0) {
+	if c.ids[userIDs].contains(0) || c.keptPermitted {
 		sets.Permitted = allCapabilities
 	}
 	return sets
@@ -298,7 +312,7 @@ func getCapabilities(c *call) (int64, error) {
 	return 0, nil
 }
 
-// setCapabilities accepts only the sets that the process has. To pretend that it dropped some would hide the failures that follow.
+// setCapabilities can only make the permitted set effective. To pretend to drop some would hide the failures that follow.
 func setCapabilities(c *call) (int64, error) {
 	headerAddress, dataAddress := c.args[0], c.args[1]
 	target, size, err := c.readCapabilityHeader(headerAddress)
@@ -315,6 +329,10 @@ func setCapabilities(c *call) (int64, error) {
 		return 0, nil
 	case held.Permitted == 0 || wanted.Effective&^wanted.Permitted != 0:
 		return 0, linux.EPERM
+	case wanted == linux.Capabilities{Effective: allCapabilities, Permitted: allCapabilities}:
+		c.credentials.raisedEffective = true
+		c.credentials.updateFileUser()
+		return 0, nil
 	}
 	return c.unsupported("a change of capabilities", linux.EPERM)
 }

@@ -23,6 +23,8 @@ var processCalls = handlers{
 	"setpgid":                returnZero,
 	"setpriority":            setPriority,
 	"getpriority":            getPriority,
+	"ioprio_set":             setIOPriority,
+	"ioprio_get":             getIOPriority,
 	"sched_yield":            returnZero,
 	"sched_setaffinity":      withTarget(setAffinity),
 	"sched_getaffinity":      withTarget(getAffinity),
@@ -163,8 +165,8 @@ func getStaticPriority(c *call, _ *Process) (int64, error) {
 const minNice, maxNice = -20, 19
 
 // findPriorityTarget decodes the first arguments of getpriority and setpriority. The caller stands for any group or user.
-func (c *call) findPriorityTarget() (*Process, error) {
-	kind, id := uint32(c.args[0]), c.int32(1)
+func (c *call) findPriorityTarget(kind uint32) (*Process, error) {
+	id := c.int32(1)
 	switch {
 	case kind > linux.PRIO_USER:
 		return nil, linux.EINVAL
@@ -175,7 +177,7 @@ func (c *call) findPriorityTarget() (*Process, error) {
 }
 
 func getPriority(c *call) (int64, error) {
-	target, err := c.findPriorityTarget()
+	target, err := c.findPriorityTarget(uint32(c.args[0]))
 	if err != nil {
 		return 0, err
 	}
@@ -185,7 +187,7 @@ func getPriority(c *call) (int64, error) {
 // setPriority lets any user raise a priority, as the default RLIMIT_NICE of a machine does.
 func setPriority(c *call) (int64, error) {
 	nice := min(max(c.int32(2), minNice), maxNice)
-	target, err := c.findPriorityTarget()
+	target, err := c.findPriorityTarget(uint32(c.args[0]))
 	switch {
 	case err != nil:
 		return 0, err
@@ -193,6 +195,35 @@ func setPriority(c *call) (int64, error) {
 		return 0, linux.EPERM
 	}
 	target.settings.nice = nice
+	return 0, nil
+}
+
+// findIOPriorityTarget is findPriorityTarget for ioprio_get and ioprio_set, whose kinds count from 1.
+func (c *call) findIOPriorityTarget() (*Process, error) {
+	return c.findPriorityTarget(uint32(c.args[0]) - 1)
+}
+
+func getIOPriority(c *call) (int64, error) {
+	target, err := c.findIOPriorityTarget()
+	if err != nil {
+		return 0, err
+	}
+	return int64(target.settings.ioPriority), nil
+}
+
+func setIOPriority(c *call) (int64, error) {
+	const classShift, realtimeClass, lastClass = 13, 1, 3
+	priority := uint16(c.args[2])
+	target, err := c.findIOPriorityTarget()
+	switch class := priority >> classShift; {
+	case err != nil:
+		return 0, err
+	case class > lastClass:
+		return 0, linux.EINVAL
+	case class == realtimeClass || !c.mayAdjust(target):
+		return 0, linux.EPERM
+	}
+	target.settings.ioPriority = priority
 	return 0, nil
 }
 
@@ -231,12 +262,13 @@ func issueMemoryBarrier(c *call) (int64, error) {
 
 // settings can be read back and are inherited. They affect neither scheduling nor permissions.
 type settings struct {
-	dumpable, keepCapabilities, noNewPrivileges, noHugePages uint64 // 0 or 1
+	dumpable, noNewPrivileges, noHugePages uint64 // 0 or 1
 
 	name        string        // empty until it is set
 	timerSlack  time.Duration // positive
 	policy      int32         // never a real-time one
 	nice        int32         // from minNice to maxNice
+	ioPriority  uint16
 	personality uint32
 	barriers    int32 // the commands of membarrier that are registered
 }
@@ -254,9 +286,9 @@ func controlProcess(c *call) (int64, error) {
 	case linux.PR_GET_DUMPABLE:
 		return int64(s.dumpable), nil
 	case linux.PR_SET_KEEPCAPS:
-		return storeSetting(&s.keepCapabilities, value, value <= 1)
+		return storeSetting(&c.credentials.keepCapabilities, value, value <= 1)
 	case linux.PR_GET_KEEPCAPS:
-		return int64(s.keepCapabilities), nil
+		return int64(c.credentials.keepCapabilities), nil
 	case linux.PR_SET_NO_NEW_PRIVS:
 		return storeSetting(&s.noNewPrivileges, value, value == 1 && !hasMoreArguments)
 	case linux.PR_GET_NO_NEW_PRIVS:

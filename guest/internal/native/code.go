@@ -92,9 +92,10 @@ func (s *space) hideHostCPU(a area) {
 	}
 }
 
-func (s *space) isPatched(address uint64) bool {
+// mayBePatched is also true in anonymous memory, to which some servers copy their code to get huge pages.
+func (s *space) mayBePatched(address uint64) bool {
 	a := s.areaAt(address)
-	return a != nil && slices.Contains(a.backing.patches, a.offset+address-a.start)
+	return a != nil && (a.backing.file == nil || slices.Contains(a.backing.patches, a.offset+address-a.start))
 }
 
 // addressesOf returns the addresses of those offsets of its file that the area shows.

@@ -100,12 +100,16 @@ func TestInstructionsDoNotRevealTheHost(t *testing.T) {
 	const jumpToNext = "\x48\x8d\x05\x02\x00\x00\x00\xff\xe0"
 	queries := jumpToNext + readBrand + printAX + rdrand + printAX + rdtsc + joinHalves + printAX + exitCode
 	discard := encodeCall(unix.SYS_MADVISE, elftest.Base, pageSize, unix.MADV_DONTNEED)
+	// This copies the 255 bytes behind it to the address in AX, and goes there.
+	const moveRest = "\x48\x89\xc7\xb9\xff\x00\x00\x00\x48\x8d\x35\x04\x00\x00\x00\xf3\xa4\xff\xe0"
+	move := encodeCall(unix.SYS_MMAP, 0, pageSize, allProtections, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS) + moveRest
 	for name, c := range map[string]struct {
 		file             []byte
 		patched, guarded int
 	}{
 		"patched":            {buildCode(queries), 3, 0},
 		"patched, discarded": {buildCode(discard + queries), 3, 0},
+		"patched, copied":    {buildCode(move + queries), 3, 0},
 		"guarded":            {elftest.Build(elftest.Function{Code: queries}), 0, 3},
 		"guarded, discarded": {elftest.Build(elftest.Function{Code: discard + queries}, elftest.Function{Code: rdtsc + "\xc3", Name: "f"}), 1, 3},
 	} {
@@ -116,7 +120,12 @@ func TestInstructionsDoNotRevealTheHost(t *testing.T) {
 			run := func(seed uint64) (results struct {
 				Brand          [8]byte
 				Random, Cycles uint64
-			}) { s := simulateBytes(t, c.file); s.seed = seed; require.NoError(t, binary.Read(strings.NewReader(s.succeed(t)), binary.LittleEndian, &results)); return results }
+			}) {
+				s := simulateBytes(t, c.file)
+				s.seed = seed
+				require.NoError(t, binary.Read(strings.NewReader(s.succeed(t)), binary.LittleEndian, &results))
+				return results
+			}
 			first := run(1)
 			assert.Equal(t, "seed", string(first.Brand[:4]))
 			assert.Less(t, first.Cycles, uint64(time.Second))
@@ -136,6 +145,15 @@ func TestFaultsAreCrashes(t *testing.T) {
 		require.Len(t, s.crashes, 1)
 		assert.Contains(t, s.crashes[0].Thread.Stack[0].String(), "main")
 	}
+}
+
+func TestFatalSignalStopsItsSender(t *testing.T) {
+	const ownGroup = 0
+	s := simulateCode(t, encodeThread(encodeCall(unix.SYS_KILL, ownGroup, uint64(unix.SIGTERM))+printAX+exitCode)+encodeCall(unix.SYS_PAUSE))
+	for s.seed = range 4 {
+		assert.Equal(t, exitBySignal(unix.SIGTERM), s.run(t).end)
+	}
+	assert.Empty(t, s.output.String())
 }
 
 func TestLimitsEndAProgram(t *testing.T) {

@@ -16,8 +16,9 @@ import (
 // allowedHostSkips are the conformance tests that a host may be unable to confirm. A node may skip none.
 var allowedHostSkips = []string{
 	"TestFlagsThatExt4Refuses", "TestUnnamedFileGetsAName", "TestExtendedAttributesAreStored", // without ext4
-	"TestTCPMappedAddresses",                                                                                 // without IPv6
-	"TestChangesOfIDs", "TestPermissionsOfFiles", "TestPermissionsOfDirectories", "TestAnotherUserIsKeptOut", // without root
+	"TestTCPMappedAddresses",                                                     // without IPv6
+	"TestChangesOfIDs", "TestPermissionsOfFiles", "TestPermissionsOfDirectories", // without root
+	"TestAnotherUserIsKeptOut", "TestCapabilitiesCanOutliveRoot", // likewise
 }
 
 // needCountedInstructions selects the tests that native programs fail by design: computing between two calls takes no time.

@@ -121,7 +121,7 @@ func (t *thread) fetchInstruction() []byte {
 // code depends on the host.
 func (t *thread) emulateInstruction() (reached stop, emulated bool) {
 	code := t.fetchInstruction()
-	if code[0] == cpu.Patch && !t.process.space.isPatched(t.registers.IP) {
+	if code[0] == cpu.Patch && !t.process.space.mayBePatched(t.registers.IP) {
 		return noStop, false // the program's own hlt, with which C libraries crash
 	}
 	cycles := cyclesPerNanosecond * uint64(t.process.space.host.Clock().Monotonic)

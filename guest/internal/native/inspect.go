@@ -74,6 +74,13 @@ func (p *process) Status() kernel.Status {
 	if p.stopped {
 		status.State = 'T'
 	}
+	for signal := unix.Signal(1); signal <= maxSignal; signal++ {
+		if handler := p.actions[signal].Handler; handler == ignoreAction {
+			status.IgnoredSignals |= uint64(setOf(signal))
+		} else if handler != defaultAction {
+			status.CaughtSignals |= uint64(setOf(signal))
+		}
+	}
 	return status
 }
 

@@ -192,3 +192,23 @@ func TestCapabilityProbes(t *testing.T) {
 		call(unix.SYS_PRCTL, unix.PR_GET_SECUREBITS).returns(anyResult),
 	).finish()
 }
+
+func TestCapabilitiesCanOutliveRoot(t *testing.T) {
+	const id = 4001
+	if os.Getuid() != 0 {
+		t.Skip("only root can change its user")
+	}
+	header, sets := input(unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}), input([2]unix.CapUserData{})
+	require.Zero(t, call(unix.SYS_CAPGET, header, sets).perform())
+	setUser, setGroup, raise := call(unix.SYS_SETUID, id), call(unix.SYS_SETGID, id), call(unix.SYS_CAPSET, header, sets)
+	fork(t, setUser, raise.fails(unix.EPERM)).finish()
+	fork(t, call(unix.SYS_PRCTL, unix.PR_SET_KEEPCAPS, 1), setUser, setGroup.fails(unix.EPERM), raise, setGroup).finish()
+}
+
+func TestIOPriorityReadsBack(t *testing.T) {
+	const ofProcess, idleClass, invalidClass = 1, 3 << 13, 4 << 13
+	fork(t, call(unix.SYS_IOPRIO_SET, ofProcess, 0, idleClass),
+		call(unix.SYS_IOPRIO_SET, ofProcess, 0, invalidClass).fails(unix.EINVAL),
+		call(unix.SYS_IOPRIO_GET, ofProcess).returns(idleClass),
+	).finish()
+}
