@@ -1,5 +1,5 @@
 # Redis with an append-only file. seedbed.yaml@appendfsync=everysec loses acknowledged writes.
-command: redis-server
+command: ./start.sh
 args: --protected-mode no --appendonly yes --appendfsync {appendfsync} --auto-aof-rewrite-min-size 1kb
 nodes: 1
 settings:
