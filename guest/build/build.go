@@ -274,7 +274,8 @@ func refuseFile(o Options) error {
 	if filepath.Ext(file) == ".go" {
 		return fmt.Errorf("%s is a single file: name the directory of its package, such as . or ./cmd/server", o.Package)
 	}
-	return fmt.Errorf("%s is a file, but nodes run Go programs compiled from source: name a main package, such as ./cmd/server", o.Package)
+	return fmt.Errorf("%s is a file, but nodes run Go programs compiled from source: name a main package, such as ./cmd/server, "+
+		"or run an executable or script with command in place of program", o.Package)
 }
 
 func (p *preparation) tagFlags() []string { return tagFlags(p.tags) }

@@ -2,6 +2,7 @@ package world
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -273,6 +274,9 @@ func (r *resolver) addFile(g *group, name string) error {
 		info, err = os.Stat(hostPath)
 	}
 	if err == nil && info.IsDir() {
+		if path.Join("/", name) == "/" {
+			return errors.New("only the field root can replace /")
+		}
 		g.resolved.Mounts[path.Join("/", name)] = hostPath
 		return nil
 	}

@@ -87,6 +87,12 @@ func (p *Process) FatalSignal() int { return p.program.fatal }
 // Name returns the command name, as ps shows it.
 func (p *Process) Name() string { return p.commandName() }
 
+// HasFile reports whether a path leads to a file of any type.
+func (p *Process) HasFile(name string) bool {
+	_, err := p.fs.Lookup(p.cwd, name, vfs.Follow)
+	return err == nil
+}
+
 // FindHostExecutable returns the file of the host that the process runs, or "".
 func (p *Process) FindHostExecutable() string {
 	n, err := p.fs.Lookup(p.fs.Root, p.executable, vfs.Follow)

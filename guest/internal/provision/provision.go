@@ -3,9 +3,12 @@
 package provision
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,6 +66,9 @@ type UserError struct{ Cause error }
 
 func (e *UserError) Error() string { return e.Cause.Error() }
 
+// ErrWorkdir follows the path of a working directory that cannot be created.
+var ErrWorkdir = errors.New("cannot be a directory, since the node has a file in the way; choose another, such as /data")
+
 // ExecError says that the executable of a command is missing, damaged or forbidden.
 type ExecError struct{ Cause error }
 
@@ -109,10 +115,19 @@ func TryCommand(m *kernel.Machine, c native.Command) (hostPath string, err error
 		return "", &ExecError{Cause: err}
 	}
 	hostPath = program.Process().FindHostExecutable()
+	for _, variable := range c.Env {
+		if dir, ok := strings.CutPrefix(variable, "PWD="); ok && !program.Process().HasFile(dir+"/.") {
+			return "", fmt.Errorf("%s %w", dir, ErrWorkdir)
+		}
+	}
+	script := findMissingScript(program.Process(), c.Args)
 	trialBudget.await(m, program, &calls)
 	exit, exited := errors.AsType[*kernel.Exit](program.End())
 	if !exited || exit.Code == 0 {
 		return hostPath, nil
+	}
+	if script != "" && bytes.Contains(output.text, []byte(path.Base(script))) {
+		return "", fmt.Errorf("%s does not exist on the node: name a file beside the spec, or add it to files", script)
 	}
 	failure := versionFailure
 	if exit.Code == exitNotExecutable || exit.Code == exitNotFound {
@@ -122,6 +137,23 @@ func TryCommand(m *kernel.Machine, c native.Command) (hostPath string, err error
 		return "", fmt.Errorf("%s; a node has only its root and the files that the spec names: install what is missing, or add it to files", line)
 	}
 	return hostPath, nil
+}
+
+var scriptExtensions = []string{".jar", ".js", ".mjs", ".php", ".pl", ".py", ".rb", ".sh"}
+
+// findMissingScript returns the first operand if that is the name of a script which does not exist, and otherwise "".
+func findMissingScript(p *kernel.Process, args []string) string {
+	for i, word := range args {
+		if i == 0 || strings.HasPrefix(word, "-") {
+			continue
+		}
+		isScript := slices.Contains(scriptExtensions, path.Ext(word)) && !strings.Contains(word, " ") && args[i-1] != "-c"
+		if isScript && !p.HasFile(word) {
+			return word
+		}
+		break
+	}
+	return ""
 }
 
 // outputTail keeps the end of a command's output.

@@ -92,7 +92,7 @@ func (b *Baseline) inspectNodes(r *harness.Run) {
 			b.services = append(b.services, id)
 		}
 	}
-	if clients := b.spec.World.Clients; clients.Program != "" && len(clients.Faults) > 0 {
+	if len(b.spec.World.Clients.Faults) > 0 { // only a client program or command may have faults
 		b.servers = b.servers[:len(b.servers)-1] // the client's machine follows the other programs
 	}
 	b.serversWrite = slices.ContainsFunc(b.servers, func(id sim.NodeID) bool { return r.World.Control().Departed(id) > 0 })

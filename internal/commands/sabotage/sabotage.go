@@ -183,7 +183,7 @@ func (b *Baseline) adviseOnDurability() string {
 	switch {
 	case b.Result.Plan.Clients > 0:
 		return "add operations that write data and read it back, such as put and get"
-	case b.spec.World.Workload.Program != "":
+	case b.spec.World.Workload.Program != "" || len(b.spec.World.Workload.Command) > 0:
 		return "add a last step to the workload: after the faults, read back each acknowledged write, and exit with 1 if one is missing"
 	case b.usesKafka():
 		return "add a pipeline whose IDs are never reused; if its effects are log lines, list the store at each start and set to.recovered"
@@ -195,7 +195,7 @@ func (b *Baseline) adviseOnLiveness() string {
 	switch {
 	case b.Result.Plan.Clients > 0:
 		return "add operations that need an answer from a server, and have the client return its errors"
-	case b.spec.World.Workload.Program != "":
+	case b.spec.World.Workload.Program != "" || len(b.spec.World.Workload.Command) > 0:
 		return "add a last step to the workload: after the faults, retry a request until it succeeds"
 	case b.usesKafka():
 		return "add a pipeline from a topic with a feed, or clients"

@@ -80,7 +80,7 @@ func (in *installer) installCommand(ctx context.Context, m *machine, cmd *Comman
 		cmd.root = root
 	}
 	if !m.setUp && len(setup) > 0 {
-		if err := in.runSetup(m, cmd, setup); err != nil {
+		if err := in.runSetup(m, cmd, setup, mounts); err != nil {
 			return err
 		}
 	}
@@ -97,7 +97,7 @@ func (in *installer) installCommand(ctx context.Context, m *machine, cmd *Comman
 
 // runSetup gives a machine its image. The commands do not see the files and variables that use a setting: a copy of the default
 // value would silently be that of every seed.
-func (in *installer) runSetup(m *machine, cmd *Command, setup [][]string) error {
+func (in *installer) runSetup(m *machine, cmd *Command, setup [][]string, mounts map[string]string) error {
 	o := in.describeStart(m, cmd)
 	o.Files = maps.Clone(o.Files)
 	for setting := range in.Settings {
@@ -108,6 +108,16 @@ func (in *installer) runSetup(m *machine, cmd *Command, setup [][]string) error 
 			return strings.Contains(cmd.Env[name], placeholder)
 		})
 	}
+	for name := range m.files {
+		if _, shown := o.Files[name]; !shown {
+			delete(mounts, path.Join("/", name)) // an executable is mounted too
+		}
+	}
+	root, err := in.builder.OpenRoot(cmd.Root, mounts)
+	if err != nil {
+		return in.ErrorAt(cmd.FindField("root"), "%v", err)
+	}
+	o.Root = root
 	image, err := guest.RunSetup(o, setup, in.builder.Progress)
 	if err == nil {
 		m.options.Image = image
@@ -179,6 +189,9 @@ func (in *installer) checkCommand(m *machine, cmd *Command) error {
 func (in *installer) explainRefusal(cmd *Command, field, name string, err error) error {
 	if _, unknown := errors.AsType[*provision.UserError](err); unknown {
 		return in.ErrorAt(cmd.FindField("user"), "%v", err)
+	}
+	if errors.Is(err, provision.ErrWorkdir) {
+		return in.ErrorAt(cmd.FindField("workdir"), "%v", err)
 	}
 	if _, refused := errors.AsType[*provision.ExecError](err); !refused || name == "" {
 		return in.ErrorAt(field, "%v", err)

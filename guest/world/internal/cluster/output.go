@@ -219,7 +219,7 @@ func watchDisks(r *harness.Run) (hasFailed func(id sim.NodeID) bool) {
 			}
 		}
 	})
-	return func(id sim.NodeID) bool { return count(id).errors > booted[id].errors }
+	return func(id sim.NodeID) bool { return r.Disk(id) != nil && count(id).errors > booted[id].errors }
 }
 
 // programEvents are the kinds of guest.Options.Event.

@@ -28,8 +28,9 @@ const (
 	silentSymptom    = "it printed nothing"
 )
 
-// life is what is known of a node's program.
+// life is what is known of a node's program, or of a sidecar.
 type life struct {
+	sidecar string // its name, or ""
 	command string
 	said    string // its last line, which tells why it ends if it has not panicked
 	panics  symptom.PanicLog
@@ -61,44 +62,86 @@ func (l *life) recordLine(r *harness.Run, line string) {
 // watchPrograms checks that programs keep to their limits and do not panic, and returns the wait until all run.
 func watchPrograms(ro *roster, rules *outputRules) harness.Progress {
 	r := ro.run
-	limits, noPanic := r.Checks.Always("programs keep to their limits"), r.Checks.Always("no program panics")
-	r.World.Watch(func(s *sim.Step) {
-		if int(s.Node) > len(ro.nodes) {
-			return
-		}
-		l := ro.node(s.Node)
-		switch f := s.Payload.(type) {
-		case guest.Started:
-			l.since, l.runs = s.At, true
-			l.crashed = false
-			l.startSteps = append(l.startSteps, r.World.Steps())
-			limits.Hold()
-			noPanic.Hold()
-		case unwind.Died:
-			if p := l.panics.TakeCrash(f); p != nil {
-				l.crashed = true
-				rules.checkPanic(s.Node, p, noPanic)
-			} else if f.Injected {
-				countProcessKill(ro)
-			}
-		case guest.Ended:
-			l.runs, l.last = false, f
-			l.last.Why = cmp.Or(f.Why, l.said, "it printed nothing")
-			l.cause = symptom.IdentifyExit(r.World.Node(s.Node), f, cmp.Or(l.said, silentSymptom))
-			l.said = ""
-			l.ends++
-			l.recordExit(r, f, rules.diskFailed(s.Node))
-			r.Contents.Add("programs ended", 1)
-			if f.Exhausted != "" {
-				r.Diagnose(harness.Diagnosis{Symptom: f.Exhausted, Endless: f.IsEndless()})
-			}
-			limits.Check(f.Exhausted == "", func() string { return fmt.Sprintf("%s: %s", r.Name(s.Node), f.Why) })
-			if p := l.panics.TakePanic(f); p != nil {
-				rules.checkPanic(s.Node, p, noPanic)
-			}
-		}
-	})
+	w := programWatcher{roster: ro, rules: rules, limits: r.Checks.Always("programs keep to their limits"), noPanic: r.Checks.Always("no program panics")}
+	r.World.Watch(w.watchStep)
 	return awaitPrograms(ro)
+}
+
+// programWatcher follows the programs of nodes, and all sidecars. A load watches its own program.
+type programWatcher struct {
+	*roster
+	rules           *outputRules
+	limits, noPanic *checkers.Property
+}
+
+func (w programWatcher) watchStep(s *sim.Step) {
+	isNode := int(s.Node) <= len(w.nodes)
+	switch f := s.Payload.(type) {
+	case guest.Started:
+		if isNode {
+			w.recordStart(&w.node(s.Node).life, s.At)
+		}
+	case SidecarStarted:
+		w.recordStart(w.sidecarLife(s.Node, f.Name), s.At)
+		w.watchSidecarStart(s.Node, f.Name)
+	case unwind.Died:
+		if f.Sidecar != "" {
+			w.checkDeath(s.Node, w.sidecarLife(s.Node, f.Sidecar), f)
+		} else if isNode {
+			w.checkDeath(s.Node, &w.node(s.Node).life, f)
+		}
+	case guest.Ended:
+		if isNode {
+			l := &w.node(s.Node).life
+			l.cause = symptom.IdentifyExit(w.run.World.Node(s.Node), f, cmp.Or(l.said, silentSymptom))
+			w.checkExit(s.Node, l, f)
+		}
+	case SidecarEnded:
+		l := w.sidecarLife(s.Node, f.Name)
+		l.cause = cmp.Or(f.End.Why, l.said, silentSymptom)
+		w.checkExit(s.Node, l, f.End)
+	}
+}
+
+func (w programWatcher) recordStart(l *life, at clock.Time) {
+	l.since = at
+	l.runs = true
+	l.crashed = false
+	l.startSteps = append(l.startSteps, w.run.World.Steps())
+	w.limits.Hold()
+	w.noPanic.Hold()
+}
+
+func (w programWatcher) checkDeath(id sim.NodeID, l *life, died unwind.Died) {
+	if p := l.panics.TakeCrash(died); p != nil {
+		l.crashed = true
+		w.rules.checkPanic(id, p, w.noPanic)
+	} else if died.Injected {
+		countProcessKill(w.roster)
+	}
+}
+
+func (w programWatcher) checkExit(id sim.NodeID, l *life, end guest.Ended) {
+	r := w.run
+	l.runs = false
+	l.last = end
+	l.last.Why = cmp.Or(end.Why, l.said, "it printed nothing")
+	l.said = ""
+	l.ends++
+	l.recordExit(r, end, w.rules.diskFailed(id))
+	r.Contents.Add("programs ended", 1)
+	if end.Exhausted != "" {
+		r.Diagnose(harness.Diagnosis{Symptom: end.Exhausted, Endless: end.IsEndless()})
+	}
+	w.limits.Check(end.Exhausted == "", func() string {
+		if l.sidecar != "" {
+			return fmt.Sprintf("%s's sidecar %s: %s", r.Name(id), l.sidecar, end.Why)
+		}
+		return fmt.Sprintf("%s: %s", r.Name(id), end.Why)
+	})
+	if p := l.panics.TakePanic(end); p != nil {
+		w.rules.checkPanic(id, p, w.noPanic)
+	}
 }
 
 // PanicRule allows some panics.
@@ -139,9 +182,15 @@ func (o *outputRules) checkPanic(id sim.NodeID, p *symptom.Panic, noPanic *check
 }
 
 // runsSteadily reports whether a node has been running the version that it should for some time.
-func (ro *roster) runsSteadily(id sim.NodeID) bool {
+func (ro *roster) runsSteadily(id sim.NodeID) bool { return ro.findUnsteady(id) == nil }
+
+// findUnsteady returns the node's program or one of its sidecars, or nil.
+func (ro *roster) findUnsteady(id sim.NodeID) *life {
 	n, world := ro.node(id), ro.run.World
-	return n.runs && n.started == n.version && world.Up(id) && world.Now().Sub(n.since) >= steady
+	if !n.runs || n.started != n.version || !world.Up(id) || world.Now().Sub(n.since) < steady {
+		return &n.life
+	}
+	return ro.findLife(id, func(l *life) bool { return l.sidecar != "" && !ro.isSidecarHealthy(l) })
 }
 
 func awaitPrograms(ro *roster) harness.Progress {
@@ -159,7 +208,7 @@ func awaitPrograms(ro *roster) harness.Progress {
 			waiting := slices.DeleteFunc(ro.Healthy(nil), ro.runsSteadily)
 			for _, id := range waiting {
 				if ro.findAwaitedGroup(ro.node(id).Group) == nil {
-					return ro.describeExits(id)
+					return ro.describeExits(id, ro.findUnsteady(id))
 				}
 			}
 			if len(waiting) > 0 {
@@ -171,11 +220,14 @@ func awaitPrograms(ro *roster) harness.Progress {
 }
 
 // describeExits diagnoses a program that does not stay up.
-func (ro *roster) describeExits(id sim.NodeID) string {
-	n := ro.node(id)
-	ro.run.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf(crashLoopSymptom, n.last.Code, symptom.Of(n.cause))})
-	return fmt.Sprintf("%s's program%s exited %d times, most recently with code %d: %s\ncommand line: %s",
-		ro.run.Name(id), n.describeVersion(), n.ends, n.last.Code, n.last.Why, n.command)
+func (ro *roster) describeExits(id sim.NodeID, l *life) string {
+	subject := "program"
+	if l.sidecar != "" {
+		subject = "sidecar " + l.sidecar
+	}
+	ro.run.Diagnose(harness.Diagnosis{Symptom: fmt.Sprintf(crashLoopSymptom, l.last.Code, symptom.Of(l.cause))})
+	return fmt.Sprintf("%s's %s%s exited %d times, most recently with code %d: %s\ncommand line: %s",
+		ro.run.Name(id), subject, ro.node(id).describeVersion(), l.ends, l.last.Code, l.last.Why, l.command)
 }
 
 // ListRestarts implements workload.Config.Restarts.

@@ -85,11 +85,14 @@ func (l *life) isOnProbation(now clock.Time) bool {
 func (r *Run) awaitStability(running harness.Progress) harness.Progress {
 	limits := r.WithDeadline(running)
 	hasClients := r.Plan.Clients > 0 || slices.ContainsFunc(r.cluster.Bystanders, func(b *Bystander) bool { return b.Autonomous })
-	isOnProbation := func(id sim.NodeID) bool { return r.node(id).isOnProbation(r.World.Now()) }
-	isLooping := func(id sim.NodeID) bool {
-		p := r.node(id).probation
-		return isOnProbation(id) && p.failures >= crashLoopFailures && p.failedAt.Sub(r.QuietFrom()) > limits.Grace+limits.Budget
+	isOnProbation := func(id sim.NodeID) bool {
+		return r.findLife(id, func(l *life) bool { return l.isOnProbation(r.World.Now()) }) != nil
 	}
+	isCrashLoop := func(l *life) bool {
+		p := l.probation
+		return l.isOnProbation(r.World.Now()) && p.failures >= crashLoopFailures && p.failedAt.Sub(r.QuietFrom()) > limits.Grace+limits.Budget
+	}
+	isLooping := func(id sim.NodeID) bool { return r.findLife(id, isCrashLoop) != nil }
 	var progress, stepsBefore uint64
 	allRan := false
 	return harness.Progress{
@@ -110,7 +113,7 @@ func (r *Run) awaitStability(running harness.Progress) harness.Progress {
 		Waiting: func() string {
 			core := r.Healthy(nil)
 			if i := slices.IndexFunc(core, isLooping); allRan && i >= 0 {
-				return r.describeExits(core[i])
+				return r.describeExits(core[i], r.findLife(core[i], isCrashLoop))
 			}
 			return running.Waiting()
 		},

@@ -48,19 +48,23 @@ func (ro *roster) sidecarLife(id sim.NodeID, name string) *life {
 		ro.sidecars = map[sidecarKey]*life{}
 	}
 	if ro.sidecars[key] == nil {
-		ro.sidecars[key] = new(life)
+		ro.sidecars[key] = &life{sidecar: name}
 	}
 	return ro.sidecars[key]
 }
 
-// listLives returns the records of a node's program, and of the sidecars of its current version.
-func (ro *roster) listLives(id sim.NodeID) []*life {
+// findLife returns the first record that meets a condition, of a node's program and the sidecars of its current version, or nil.
+func (ro *roster) findLife(id sim.NodeID, is func(l *life) bool) *life {
 	n := ro.node(id)
-	lives := []*life{&n.life}
-	for _, s := range n.Versions[n.started].Sidecars {
-		lives = append(lives, ro.sidecarLife(id, s.Name))
+	if is(&n.life) {
+		return &n.life
 	}
-	return lives
+	for _, s := range n.Versions[n.started].Sidecars {
+		if l := ro.sidecarLife(id, s.Name); is(l) {
+			return l
+		}
+	}
+	return nil
 }
 
 // describeSidecars returns the guest.Options.Sidecars of a machine that runs cmd, with the placeholders of a launch.
@@ -89,21 +93,6 @@ func (r *Run) describeSidecars(id sim.NodeID, cmd *Command, l launch, machine *g
 // isSidecarHealthy also accepts one that does a job and exits with 0, again and again.
 func (ro *roster) isSidecarHealthy(l *life) bool {
 	return l.runs && ro.run.World.Now().Sub(l.since) >= steady || l.ends > 0 && l.last.Code == 0
-}
-
-// findSidecar returns the name of a node's first sidecar whose record meets a condition, or "".
-func (ro *roster) findSidecar(id sim.NodeID, is func(l *life) bool) string {
-	n := ro.node(id)
-	for _, s := range n.Versions[n.started].Sidecars {
-		if is(ro.sidecarLife(id, s.Name)) {
-			return s.Name
-		}
-	}
-	return ""
-}
-
-func (ro *roster) findFailingSidecar(id sim.NodeID) string {
-	return ro.findSidecar(id, func(l *life) bool { return !ro.isSidecarHealthy(l) })
 }
 
 func sidecarRuns(name string) string { return fmt.Sprintf("the sidecar %s runs", name) }
