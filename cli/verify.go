@@ -225,7 +225,7 @@ func (v *verifier) renewFinding(failure *harness.Failure, now nemesis.Baseline) 
 		f.Commands = replay.Commands{Seed: line, Plan: line} // no seed draws this plan
 	}
 	f.Digest, f.Rate = now.Digest, replay.NewRate(now)
-	f.RecordRootFiles(v.Scenario)
+	f.RootFiles = replay.ListRootFiles(v.Scenario, f.Plan)
 	return f
 }
 

@@ -26,8 +26,9 @@ import (
 	"github.com/seedbed-sim/seedbed/nemesis"
 )
 
-// TestNativeNodes shares one build of testdata/native among its subtests.
-func TestNativeNodes(t *testing.T) {
+// enterNativeServer changes to a new directory that has testdata/native as ./server.
+func enterNativeServer(t *testing.T) {
+	t.Helper()
 	if _, err := guest.OpenCommand("server"); err != nil {
 		t.Skip(err)
 	}
@@ -37,12 +38,17 @@ func TestNativeNodes(t *testing.T) {
 	out, err := compile.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	t.Chdir(dir)
+}
+
+// TestNativeNodes shares one build among its subtests.
+func TestNativeNodes(t *testing.T) {
+	enterNativeServer(t)
 	t.Run("deaths", testNativeDeaths)
 	t.Run("divergence", testNativeDivergence)
+	t.Run("default faults", testNativeDefaultFaults)
 	t.Run("threads", testNativeThreads)
 	t.Run("try", testTryCommand)
 	t.Run("finding", testNativeFinding)
-	t.Run("lost write", testNativeLostWrite)
 }
 
 // writeNativeRun writes seedbed.yaml, and plan.json with a write, a read and some faults.
@@ -116,6 +122,14 @@ func testNativeDeaths(t *testing.T) {
 	}
 }
 
+func testNativeDefaultFaults(t *testing.T) {
+	for without, want := range map[string]bool{"pause": true, "kill": false, "kill_process": false} {
+		writeNativeRun(t, "none", "faults: {without: ["+without+"]}", "")
+		s, _ := openNativeRun(t)
+		assert.Equal(t, want, slices.ContainsFunc(s.Space.Faults, func(k nemesis.FaultKind) bool { return k.Kind == "kill_process" }), without)
+	}
+}
+
 func testNativeDivergence(t *testing.T) {
 	writeNativeRun(t, "random", "", "")
 	s, plan := openNativeRun(t)
@@ -181,14 +195,15 @@ func testNativeFinding(t *testing.T) {
 	assert.Regexp(t, "another build .*\n.*have changed .*: /app/server\n", runSeedbed(t, 0, "logs "+found[0]))
 }
 
-func testNativeLostWrite(t *testing.T) {
+func TestANativeLostWriteShrinksAndIsExplained(t *testing.T) {
 	testtier.Long(t)
+	enterNativeServer(t)
 	const faults = `{"at": "100ms", "until": "200ms", "fault": {"kind": "pause", "node": 1}},
 		{"at": "1s", "until": "2s", "fault": {"kind": "lose_unsynced", "node": 1}}`
 	writeNativeRun(t, "unsynced", "faults: {time: 5s}", faults)
 	assert.Regexp(t, `"faults": ?1\b`, runSeedbed(t, 0, "shrink plan.json --runs 40 --out small.json --json"))
 	assert.Regexp(t, `a\.new: creation lost.*\s+at main.store`, runSeedbed(t, 1, "explain small.json --branches 0"))
-	assert.Contains(t, runSeedbed(t, 0, "bugreport small.json"), "main.store")
+	assert.Regexp(t, `(?s)main.store.*/app/server +sha256`, runSeedbed(t, 0, "bugreport small.json"))
 	assert.Contains(t, runSeedbed(t, 1, "verify small.json --schedules 3"), "still fails")
 
 	writeNativeRun(t, "none", "faults: {time: 5s}", faults)

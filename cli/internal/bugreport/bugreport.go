@@ -15,6 +15,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/contract/provenance"
+	"github.com/seedbed-sim/seedbed/internal/inspect/replay"
 	"github.com/seedbed-sim/seedbed/internal/inspect/story"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/internal/search/chance"
@@ -32,10 +33,11 @@ type Report struct {
 	Detail   string `json:"detail"`
 	Rate     *Rate  `json:"rate,omitempty"` // nil if it was not measured
 
-	Seedbed  string               `json:"seedbed"`            // its version
-	Build    trace.Build          `json:"build"`              // of the program that ran the simulation
-	Programs []provenance.Program `json:"programs,omitempty"` // with the modules that are imported directly, or occur in stacks
-	Spec     string               `json:"spec,omitempty"`     // the text of seedbed.yaml
+	Seedbed   string               `json:"seedbed"`              // its version
+	Build     trace.Build          `json:"build"`                // of the program that ran the simulation
+	Programs  []provenance.Program `json:"programs,omitempty"`   // with the modules that are imported directly, or occur in stacks
+	RootFiles []replay.RootFile    `json:"root_files,omitempty"` // that native programs have read
+	Spec      string               `json:"spec,omitempty"`       // the text of seedbed.yaml
 
 	Chance *chance.Curve     `json:"chance,omitempty"`
 	Story  []report.Sentence `json:"story"`
@@ -95,6 +97,8 @@ func New(in Input) (*Report, error) {
 	if in.Story != nil {
 		r.Story, r.Events, r.storyText = in.Story.Sentences(), in.Story.Events, in.Story.Timeline()
 		r.Programs = selectModules(in.Scenario.Programs, r.Events)
+		r.RootFiles = replay.ListRootFiles(in.Scenario, failed.Plan)
+		r.Events = hideSourcePaths(r.Events, hide)
 		return r, nil
 	}
 	r.Story = slices.Clone(r.Story)
@@ -173,4 +177,17 @@ func selectModules(all []provenance.Program, events []story.Event) (programs []p
 		programs = append(programs, p)
 	}
 	return programs
+}
+
+// hideSourcePaths returns a copy of the events. The debug data of a native binary has the directory in which it was built.
+func hideSourcePaths(events []story.Event, hide func(string) string) []story.Event {
+	events = slices.Clone(events)
+	for i := range events {
+		stack := slices.Clone(events[i].Stack)
+		for k := range stack {
+			stack[k].File = hide(stack[k].File)
+		}
+		events[i].Stack = stack
+	}
+	return events
 }

@@ -3,6 +3,7 @@ package bugreport
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -80,8 +81,20 @@ func (r *Report) formatVersions() string {
 			fmt.Fprintf(table, "  %s\t%s\n", m.Path, strings.TrimSpace(m.Replaced+" "+cmp.Or(m.Version, "(local)")))
 		}
 	}
+	for _, f := range r.RootFiles {
+		if r.isNotable(f.Path) {
+			fmt.Fprintf(table, "%s\tsha256 %.16s\n", logline.Clean(f.Path), f.SHA256)
+		}
+	}
 	table.Flush()
 	return b.String()
+}
+
+// isNotable selects the commands, and the binaries in stacks, from the hundreds of files that an interpreter may read.
+func (r *Report) isNotable(rootFile string) bool {
+	return strings.HasSuffix(path.Dir(rootFile), "bin") || slices.ContainsFunc(r.Events, func(e story.Event) bool {
+		return slices.ContainsFunc(e.Stack, func(f unwind.Frame) bool { return f.Module == rootFile })
+	})
 }
 
 func (r *Report) formatStacks() string {

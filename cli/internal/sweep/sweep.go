@@ -368,7 +368,7 @@ func (s *sweep) confirm(scenario *harness.Scenario, f harness.Finding) (*found, 
 	}
 	again.path, again.trace, again.page = kept.Base+".json", kept.Base+".trace", kept.Base+".html"
 	again.file = findings.New(s.App, kept.Run, kept.Base)
-	again.file.RecordRootFiles(scenario)
+	again.file.RootFiles = replay.ListRootFiles(scenario, kept.Run.Plan)
 	again.file.Note = again.failure.Note
 	again.file.Commands.Trace = fmt.Sprintf("%s trace %s", s.Again, cmdline.Quote(again.trace))
 	again.complete()

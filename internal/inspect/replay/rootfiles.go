@@ -60,17 +60,17 @@ func (w *rootWatcher) Step(s *sim.Step) {
 func (*rootWatcher) Log(sim.NodeID, string)          {}
 func (*rootWatcher) Settled(uint64, sim.NodeID, any) {}
 
-// RecordRootFiles replays the finding's plan to set RootFiles.
-func (f *Finding) RecordRootFiles(s *harness.Scenario) {
+// ListRootFiles runs a plan, and returns the files that it reads, by path.
+func ListRootFiles(s *harness.Scenario, plan nemesis.Plan) []RootFile {
 	if s.Digest == "" { // a model
-		return
+		return nil
 	}
 	var w rootWatcher
-	w.watch(s, f.Plan)
+	w.watch(s, plan)
 	files := slices.SortedFunc(maps.Keys(w.files), func(a, b RootFile) int {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.SHA256, b.SHA256), cmp.Compare(a.Node, b.Node))
 	})
-	f.RootFiles = slices.CompactFunc(files, func(a, b RootFile) bool { return a.Path == b.Path && a.SHA256 == b.SHA256 })
+	return slices.CompactFunc(files, func(a, b RootFile) bool { return a.Path == b.Path && a.SHA256 == b.SHA256 })
 }
 
 // DescribeChangedFiles names the files of the host that are not as the run's finding recorded them. It is empty if there are none.
