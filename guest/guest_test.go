@@ -103,13 +103,13 @@ func TestAProgramReachesNothingOfTheMachine(t *testing.T) {
 	t.Setenv("SEEDBED_SECRET", "of the machine")
 	outside := filepath.Join(t.TempDir(), "secret") // the checkout's path may have spaces, which separate the probe's commands
 	require.NoError(t, os.WriteFile(outside, []byte("of the machine"), 0o666))
-	tr := try(t, 1, guest.Options{Env: []string{"A=b"}}, "env time host read="+outside+" read=/proc/self/environ list=/ dial=127.0.0.1:22 dial=192.0.2.1:80 forever")
+	tr := try(t, 1, guest.Options{Env: []string{"A=b", "PATH=/bin"}}, "env time host read="+outside+" read=/proc/self/environ list=/ dial=127.0.0.1:22 dial=192.0.2.1:80 forever")
 	assert.Equal(t, []string{
-		"[A=b] probe",
+		"[A=b PATH=/bin HOME=/root HOSTNAME=n1] probe",
 		"2026-01-01T00:00:00.000", // and some microseconds
 		"n1 <nil>",
 		`""  no such file or directory`,
-		`"A=b\x00" ok`,
+		`"A=b\x00PATH=/bin\x00HOME=/root\x00HOSTNAME=n1\x00" ok`,
 		"dev etc home mnt opt proc root run srv sys tmp usr var ok",
 		"dialled  connection refused",
 		"dialled  no route to host",

@@ -77,6 +77,7 @@ func (n *node) startCommand(e *execution, console Console) (*native.Program, err
 	if _, err := n.machine.LookUpUser(e.options.User); err != nil { // a program or a fault may have changed /etc/passwd
 		return nil, err
 	}
+	e.env = e.options.completeEnv(n.machine)
 	command := native.Command{Exec: e.connectStreams(n.machine, console), Path: e.program.command, MemoryLimit: uint64(e.options.Memory)}
 	command.Sidecar = e.sidecar != ""
 	n.watchCommand(e, &command)

@@ -14,7 +14,7 @@ const MostMemory = 1 << 30
 // Options are what a node's program sees, and who sees what it says.
 type Options struct {
 	Args  []string              // the first is the program's name
-	Env   []string              // NAME=value
+	Env   []string              // NAME=value; HOME, HOSTNAME and PATH have defaults
 	Hosts map[string]sim.NodeID // names that the program finds in /etc/hosts, besides its own
 	Name  string                // of the machine; empty: that of the node
 	Files map[string]string     // that the node starts with, such as "etc/server.conf"; changes go to its disk

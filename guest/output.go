@@ -20,6 +20,7 @@ const (
 type execution struct {
 	options *Options
 	program *Program
+	env     []string        // Options.Env with the defaults
 	kernel  *kernel.Process // nil while a snapshot is made
 	output  *lineWriter
 	sidecar string // its name; empty for the node's program
@@ -35,10 +36,7 @@ type execution struct {
 // connectStreams describes the process to start, apart from its memory. console may be nil.
 func (e *execution) connectStreams(m *kernel.Machine, console Console) kernel.Exec {
 	e.output = &lineWriter{process: e, handle: e.emitLine, isLog: true}
-	exec := kernel.Exec{Args: e.options.Args, Env: e.options.Env, User: e.options.User, Stdout: e.output, Stderr: e.output}
-	if e.program.IsNative() {
-		exec.Env = e.options.completeEnv(m)
-	}
+	exec := kernel.Exec{Args: e.options.Args, Env: e.env, User: e.options.User, Stdout: e.output, Stderr: e.output}
 	if assert := e.options.Assert; assert != nil {
 		exec.Devices = map[string]func() io.Writer{AssertFile: func() io.Writer {
 			return &lineWriter{process: e, handle: func(line string) { assert(m.Env, line) }}

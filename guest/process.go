@@ -37,7 +37,8 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 		return ending{Ended: Ended{Code: cannotExecute, Why: err.Error()}}
 	}
 	defer g.releaseInstance()
-	s := g.program.snapshot(g.options, name, start)
+	g.env = g.options.completeEnv(m)
+	s := g.program.snapshot(g.options, g.env, name, start)
 	if s.end != nil {
 		return *s.end
 	}

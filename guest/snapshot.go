@@ -50,9 +50,10 @@ type snapshot struct {
 	end      *ending       // if the program ends before
 }
 
-// snapshot returns that of a node's start.
-func (p *Program) snapshot(o *Options, name string, start int) *snapshot {
-	key := strings.Join(slices.Concat(o.Args, []string{"", name, fmt.Sprint(start, o.Memory, o.Busy), ""}, o.Env), "\x00")
+// snapshot returns that of a node's start. env is o.Env followed by the defaults, which are the same at each start of a node.
+func (p *Program) snapshot(o *Options, env []string, name string, start int) *snapshot {
+	seed := strings.Join(slices.Concat(o.Args, []string{"", name, fmt.Sprint(start, o.Memory, o.Busy), ""}, o.Env), "\x00")
+	key := seed + "\x00\x00" + strings.Join(env[len(o.Env):], "\x00") // they may differ between versions
 	p.snapshots.mu.Lock()
 	s := p.snapshots.made[key]
 	if s == nil {
@@ -66,7 +67,7 @@ func (p *Program) snapshot(o *Options, name string, start int) *snapshot {
 		}
 	}
 	p.snapshots.mu.Unlock()
-	s.once.Do(func() { p.takeSnapshot(s, o, key) })
+	s.once.Do(func() { p.takeSnapshot(s, o, env, seed) })
 	return s
 }
 
@@ -74,8 +75,8 @@ func (p *Program) canKeepSnapshot(start int) bool {
 	return start < alwaysKeptStarts || start < mostKeptStarts && p.pool.pages.countBytes() < snapshotBudget
 }
 
-func (p *Program) takeSnapshot(s *snapshot, o *Options, key string) {
-	g := &process{execution: &execution{options: o, program: p}, earlySeed: sim.DeepHash(key)}
+func (p *Program) takeSnapshot(s *snapshot, o *Options, env []string, seed string) {
+	g := &process{execution: &execution{options: o, program: p, env: env}, earlySeed: sim.DeepHash(seed)}
 	defer g.releaseInstance()
 	if err := g.runUpToJoin(); err != nil {
 		end := g.describeExit(err)

@@ -11,8 +11,8 @@ import (
 var wasiCalls = []definition{
 	{"args_sizes_get", "II", func(c call) uint32 { return c.writeStringSizes(c.options.Args) }},
 	{"args_get", "II", func(c call) uint32 { return c.writeStrings(c.options.Args) }},
-	{"environ_sizes_get", "II", func(c call) uint32 { return c.writeStringSizes(c.options.Env) }},
-	{"environ_get", "II", func(c call) uint32 { return c.writeStrings(c.options.Env) }},
+	{"environ_sizes_get", "II", func(c call) uint32 { return c.writeStringSizes(c.env) }},
+	{"environ_get", "II", func(c call) uint32 { return c.writeStrings(c.env) }},
 	{"clock_time_get", "ILI", readClock},
 	{"random_get", "II", fillRandom},
 	{"sched_yield", "", func(call) uint32 { return 0 }},
