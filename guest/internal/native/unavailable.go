@@ -5,6 +5,7 @@ package native
 import (
 	"fmt"
 	"runtime"
+	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 )
@@ -33,3 +34,5 @@ func (*System) DescribeCaller() ThreadState          { return ThreadState{} }
 func (*System) ReadCallerMemory(uint64, []byte) bool { return false }
 func (*Program) End() error                          { return nil }
 func (*Program) Process() *kernel.Process            { return nil }
+
+func (*System) RunTurn() (bool, time.Duration) { return false, kernel.Never }
