@@ -7,6 +7,7 @@ cat >>"$PGDATA/postgresql.conf" <<END
 listen_addresses = '*'
 unix_socket_directories = ''
 shared_buffers = 4MB
+recovery_init_sync_method = syncfs # one call after a crash, instead of a sync of each of a thousand files
 idle_in_transaction_session_timeout = 10s # frees the locks of a client that is cut off
 END
 postgres --single -c exit_on_error=on postgres <<END

@@ -1,5 +1,5 @@
 # PostgreSQL with single statements and serializable transactions. seedbed.yaml@synchronous_commit=off loses acknowledged writes.
-command: postgres
+command: ./start.sh
 args: -c synchronous_commit={synchronous_commit}
 setup: ./create-database.sh
 user: postgres
