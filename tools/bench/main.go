@@ -30,7 +30,8 @@ func main() {
 	flag.IntVar(&b.seeds, "seeds", 1000, "`seeds` per worker of the sweeps")
 	flag.IntVar(&b.long, "long", 100_000, "`seeds` of the sweep whose memory is measured, once")
 	flag.IntVar(&b.runs, "runs", 20, "`seeds` per program and turn of the topic overhead")
-	flag.Func("seedbed", "measure this `binary` in the topics sweeps, overhead, edit and cold, instead of building one", binaryFlag(&b.seedbed))
+	flag.IntVar(&b.nativeSeeds, "native-seeds", 300, "`seeds` of the long sweeps of the topic native-sweeps; those that compare workers have a tenth")
+	flag.Func("seedbed", "measure this `binary` in the topics sweeps, overhead, edit, cold, native and native-sweeps, instead of building one", binaryFlag(&b.seedbed))
 	flag.Func("against", "compare with this `binary` in the topics overhead, edit and cold", binaryFlag(&b.against))
 	flag.Parse()
 	b.runs = max(b.runs, 1)
@@ -68,7 +69,7 @@ func binaryFlag(path *string) func(string) error {
 // choose returns the topics of these names as one; all, if there is no name.
 func choose(names []string) (chosen topic, err error) {
 	var all []string
-	for _, t := range topics {
+	for _, t := range slices.Concat(topics, nativeTopics) {
 		all = append(all, t.name)
 		if len(names) == 0 || slices.Contains(names, t.name) {
 			chosen.probes, chosen.figures = append(chosen.probes, t.probes...), append(chosen.figures, t.figures...)

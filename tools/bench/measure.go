@@ -21,6 +21,7 @@ type bench struct {
 	seeds, long int           // of sweeps
 	dir         string        // for what is built
 	runs        int           // of a program, in each turn
+	nativeSeeds int           // of a long sweep of native programs
 	seedbed     string        // the command to measure; empty for this tree's
 	against     string        // another to compare it with; may be empty
 }

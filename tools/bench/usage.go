@@ -32,9 +32,12 @@ func (w workspace) measureCommand(ctx context.Context, name string, args ...stri
 		return nil, usage{}, fmt.Errorf("in %s: %s: %w\n%s", w.dir, cmd, err, out)
 	}
 	state := cmd.ProcessState
-	return out, usage{cpu: state.UserTime() + state.SystemTime(), wall: time.Since(started), memory: peakMemory(state)}, nil
+	return out, usage{cpu: sumCPUTime(state), wall: time.Since(started), memory: peakMemory(state)}, nil
 }
 
 func (s sample) addUsage(name string, u usage) {
 	s[name+" cpu"], s[name+" wall"], s[name+" memory"] = float64(u.cpu), float64(u.wall), u.memory
 }
+
+// sumCPUTime includes the children that the process has reaped.
+func sumCPUTime(state *os.ProcessState) time.Duration { return state.UserTime() + state.SystemTime() }

@@ -1,0 +1,5 @@
+# tools/bench runs these scripts here, with plans that have no faults, and on the host.
+command: ./server.sh {address} 6379
+nodes: 1
+settings: {count: 1..1000000}
+workload: {command: "./client.sh n1 6379 {count}"}
