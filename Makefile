@@ -1,5 +1,6 @@
-# Every target needs only Go, except race (a C compiler), cross (that and qemu-user), found (strace), accept (npm) and archive
-# (GoReleaser). A check whose tool is missing is skipped with a message; with CI=true in the environment it fails instead.
+# Every target needs only Go, except race (a C compiler), cross (that and qemu-user), found (strace), accept (npm), archive
+# (GoReleaser) and those that run native examples (the packages of .ci/tools).
+# A check whose tool is missing is skipped with a message; with CI=true in the environment it fails instead.
 
 SHELL    := bash
 GO       ?= go
@@ -97,6 +98,7 @@ stories:
 benchmarks-run:
 	$(GO) test ./scenarios/... ./checkers ./sim ./guest ./wal ./netsim -run '^$$' -bench . -benchtime 1x -skip 'Gossip/.*/nodes=1000000'
 	$(GO) run ./tools/bench -turns 1 overhead edit
+	$(native) $(GO) run ./tools/bench -turns 1 -native-seeds 20 native native-sweeps
 
 # Known vulnerabilities in dependencies. Without a network, VULNDB may name a copy of the database: file:///DIRECTORY.
 VULNDB ?= https://vuln.go.dev
@@ -143,6 +145,19 @@ ETCD  := realworld/etcd/seedbed.yaml realworld/etcd/upgrade.yaml # sound too, bu
 FOUND := $(patsubst %,realworld/%.yaml,engines/badger engines/raftwal engines/rosedb engines/tidwall)
 SOUND += $(patsubst %,realworld/s3/%.yaml,fixed sdks gocloud litestream)
 
+# The examples with native programs, which need linux/amd64 and the packages of .ci/tools; the second list those of ".ci/tools nightly".
+NATIVE         := $(patsubst %,realworld/%/seedbed.yaml,redis postgres sqlite)
+NATIVE_NIGHTLY := $(patsubst %,realworld/%/seedbed.yaml,zookeeper python rust)
+ifeq ($(shell uname -sm),Linux x86_64)
+native =
+else
+native = @echo SKIPPED, since native programs need linux/amd64:
+endif
+
+RUSTC ?= rustc
+realworld/rust/server: realworld/rust/server.rs
+	$(native) $(RUSTC) --edition 2021 -O -o $@ $<
+
 # The sound examples that take longest to compile.
 LARGE := $(patsubst %,realworld/%.yaml,workflows/seedbed engines/pebble engines/etcdwal s3/sdks s3/gocloud s3/litestream \
 	kafka/sarama kafka/sarama-transactions kafka/kafka-go)
@@ -151,15 +166,24 @@ LARGE := $(patsubst %,realworld/%.yaml,workflows/seedbed engines/pebble engines/
 examples:
 	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(filter-out $(LARGE),$(SOUND))
 	$(GO) run ./tools/cross -here -seeds 5 -plans 100 $(FOUND)
-all-examples: examples
+	$(native) $(GO) run ./tools/cross -here -sound -seeds 3 -plans 100 $(NATIVE)
+all-examples: examples durability realworld/rust/server
 	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(LARGE) $(ETCD)
+	$(native) $(GO) run ./tools/cross -here -sound -seeds 10 -plans 100 $(NATIVE) $(NATIVE_NIGHTLY)
+
+# With an unsafe setting, each native example loses a write, which is shrunk and explained. ONLY=REGEXP selects some.
+.PHONY: durability
+durability:
+	$(native) .ci/durability '$(ONLY)'
 
 # The hashes of seeds and plans, across builds, settings, Go releases and CPU architectures. Models take minutes, and real programs many hours.
+# Native examples skip the other architecture, and the other Go release, which would compile other programs.
 cross: cross-models cross-programs
 cross-models:
 	$(GO) run ./tools/cross
 cross-examples:
 	$(GO) run ./tools/cross -seeds 5 -plans 1000 $(SOUND) $(ETCD) $(FOUND)
+	$(native) $(GO) run ./tools/cross -skip 'GOARCH|^go1' -seeds 5 -plans 1000 $(NATIVE)
 	for release in v3.6.1 v3.7.5; do $(GO) run ./cmd/seedbed run realworld/etcd/full.yaml@with=server/v3:$$release --seed 1 || exit; done
 cross-programs:
 	$(GO) run ./tools/cross -seeds 100 -plans 1000 $(SOUND) $(ETCD) $(FOUND)

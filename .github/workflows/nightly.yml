@@ -24,7 +24,9 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends qemu-user strace
       - if: ${{ matrix.target == 'all-tests' || matrix.target == 'race' }}
-        run: .ci/tools && apt-get -qq install -y --no-install-recommends nodejs npm
+        run: .ci/tools nightly && apt-get -qq install -y --no-install-recommends nodejs npm
+      - if: ${{ endsWith(matrix.target, '-examples') || matrix.target == 'benchmarks-run' }}
+        run: .ci/tools nightly
       - run: make ${{ matrix.target }}
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4

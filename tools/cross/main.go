@@ -116,15 +116,17 @@ func main() {
 	}
 }
 
-// compile compiles the programs of a world, and returns their files with a comma between them.
+// compile compiles the programs of a world, and returns their files with a comma between them. An empty name leaves a program
+// to crosshash.
 func compile(ctx context.Context, file, dir string) (string, error) {
 	w, err := world.Read(file)
 	if err != nil {
 		return "", err
 	}
 	var files []string
-	for _, program := range []string{w.Program, w.Workload.Program} {
+	for _, program := range []string{selectWasm(w.Program, w.Process), selectWasm(w.Workload.Program, w.Workload.Process)} {
 		if program == "" {
+			files = append(files, "")
 			continue
 		}
 		output := filepath.Join(dir, fmt.Sprintf("%s%d.wasm", strings.ReplaceAll(file, string(filepath.Separator), "-"), len(files)))
@@ -135,6 +137,14 @@ func compile(ctx context.Context, file, dir string) (string, error) {
 		files = append(files, output)
 	}
 	return strings.Join(files, ","), nil
+}
+
+// selectWasm returns the program, or "" if it is built natively.
+func selectWasm(program string, p world.Process) string {
+	if p.Native != nil && *p.Native {
+		return ""
+	}
+	return program
 }
 
 // compare runs the variants and prints a line for each. It is false if one differs from the first, fails, or is missing

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -18,9 +19,9 @@ func worlds(files []string) (list []*harness.Scenario) {
 		file, programs, _ := strings.Cut(file, ",") // which are compiled already
 		w, err := world.Read(file)
 		if err == nil {
-			if programs != "" {
-				w.Program, w.Workload.Program, _ = strings.Cut(programs, ",")
-			}
+			server, workload, _ := strings.Cut(programs, ",")
+			w.Program = cmp.Or(server, w.Program)
+			w.Workload.Program = cmp.Or(workload, w.Workload.Program)
 			var s *harness.Scenario
 			if s, err = w.Scenario(context.Background(), os.Stderr); err == nil {
 				list = append(list, s)
