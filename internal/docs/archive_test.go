@@ -35,6 +35,7 @@ func TestReleaseArchive(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			doc, mine := strings.ReplaceAll(read(t, name), buildLine, ""), filepath.Join(dir, "mine")
+			skipWithoutRedis(t, doc)
 			require.NotContains(t, doc, "-o /tmp/bin", "the page would not use the archive's binary")
 			require.NoError(t, os.RemoveAll(mine))
 			createModuleAsWritten(t, mine, doc)

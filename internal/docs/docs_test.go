@@ -174,6 +174,7 @@ func TestConsoleBlocks(t *testing.T) {
 	for _, name := range documents {
 		t.Run(name, func(t *testing.T) {
 			doc := read(t, name)
+			skipWithoutRedis(t, doc)
 			mine, scratch := t.TempDir(), t.TempDir()
 			module(t, mine, doc)
 			fetch(t, doc)
@@ -187,6 +188,19 @@ func TestConsoleBlocks(t *testing.T) {
 			}
 			require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(out), 0o666))
 		})
+	}
+}
+
+// skipWithoutRedis skips a document that runs Redis on a node, if this machine cannot. In CI, a missing package is a failure.
+func skipWithoutRedis(t *testing.T, doc string) {
+	if !strings.Contains(doc, "$ cd realworld/redis\n") {
+		return
+	}
+	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+		t.Skip("native programs need linux/amd64")
+	}
+	if _, err := os.Stat("/usr/bin/redis-server"); err != nil && os.Getenv("CI") != "true" {
+		t.Skip("needs the Debian package redis-server")
 	}
 }
 
