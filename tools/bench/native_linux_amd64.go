@@ -15,8 +15,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/netsim"
 )
@@ -84,13 +82,14 @@ func (s server) prepareCost(ctx context.Context, b *bench) (turn func(sample) er
 
 // chooseCore returns the first core on which this process may run.
 func chooseCore() (string, error) {
-	var allowed unix.CPUSet
-	if err := unix.SchedGetaffinity(0, &allowed); err != nil {
+	status, err := os.ReadFile("/proc/self/status")
+	if err != nil {
 		return "", err
 	}
-	core := 0
-	for !allowed.IsSet(core) {
-		core++
+	_, allowed, _ := strings.Cut(string(status), "Cpus_allowed_list:")
+	var core int
+	if _, err := fmt.Sscanf(allowed, "%d", &core); err != nil {
+		return "", fmt.Errorf("reading Cpus_allowed_list in /proc/self/status: %w", err)
 	}
 	return strconv.Itoa(core), nil
 }
