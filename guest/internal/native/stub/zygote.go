@@ -111,6 +111,7 @@ func (p *Process) confine() error {
 	p.queue(unix.SYS_CLOSE, openedFile)
 	p.Unmap(LowestAddress, HighestAddress-LowestAddress) // the host's stack and vDSO
 	p.queue(unix.SYS_PRCTL, unix.PR_SET_THP_DISABLE, 1)  // short-lived processes would only clear huge pages
+	p.queue(unix.SYS_PRCTL, unix.PR_SET_NAME, p.storePath("seedbed-stub"))
 	p.queueHandlers()
 	if err := p.passTurn(false); err != nil {
 		return err
