@@ -118,7 +118,7 @@ func New(a *app.App, r *harness.Result, base string) *replay.Finding {
 // Name is the same for the same finding, whatever sweep made it.
 func Name(k Key, seed uint64) string {
 	h := fnv.New32a()
-	io.WriteString(h, k.Signature)
+	_, _ = io.WriteString(h, k.Signature)
 	return fmt.Sprintf("%s-%08x-seed-%d", EscapeScenario(k.Scenario), h.Sum32(), seed)
 }
 

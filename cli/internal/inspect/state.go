@@ -43,7 +43,7 @@ cannot reproduce step by step is rejected.`,
 	view := flags.New(c, "view", "NAME", "show this view; the /partition suffix is optional if there is only one", viewName)
 	lsn := flags.New(c, "lsn", "N", "show the view as of this record, counted from 1 (default: the last)", flags.Ordinal("record"))
 	asJSON := flags.NewJSON(c, "print JSON: an object, or a list of the views")
-	c.RunE = func(c *cobra.Command, args []string) error {
+	c.RunE = func(_ *cobra.Command, args []string) error {
 		if lsn.Given && !view.Given {
 			return errors.New("--lsn applies to one view; name it with --view")
 		}

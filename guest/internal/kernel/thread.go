@@ -340,9 +340,8 @@ func (c *call) int32At(address uint64) int32 {
 	return int32(binary.LittleEndian.Uint32(c.bytesAt(address, 4)))
 }
 
-// putUint32 and putUint64 store a number where argument i points.
+// putUint32 stores a number where argument i points.
 func (c *call) putUint32(i int, v uint32) { binary.LittleEndian.PutUint32(c.bytes(i, 4), v) }
-func (c *call) putUint64(i int, v uint64) { binary.LittleEndian.PutUint64(c.bytes(i, 8), v) }
 
 // maxPathBytes is PATH_MAX, which counts the final NUL.
 const maxPathBytes = 4096

@@ -3,7 +3,7 @@ package wasierr
 
 import (
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/guest/wasi"
+	"github.com/seedbed-sim/seedbed/guest/wasi" //nolint:staticcheck // the released wrappers return its errors
 )
 
 var fromLinux = [...]wasi.Errno{

@@ -33,7 +33,10 @@ func Window(t *trace.Reader, first, last uint64) iter.Seq2[Event, error] {
 // HasPrograms reports whether real programs run in a trace.
 func HasPrograms(t *trace.Reader) bool {
 	const firstSteps = 1000 // programs start when their machines boot
-	for e := range Window(t, 0, firstSteps) {
+	for e, err := range Window(t, 0, firstSteps) {
+		if err != nil {
+			return false // reading the events reports it
+		}
 		if e.Start != nil {
 			return true
 		}

@@ -37,7 +37,7 @@ func describeForeignFormat(prefix []byte) error {
 	startsWith := func(magic string) bool { return bytes.HasPrefix(prefix, []byte(magic)) }
 	isBinary := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\n\v\f\r\x1b", r) }
 	switch {
-	case strings.HasPrefix(elf.ELFMAG, string(prefix)):
+	case strings.HasPrefix(elf.ELFMAG, string(prefix)): //nolint:gocritic // the file may end within the magic number
 		return errors.New("is truncated: it ends within the ELF header")
 	case startsWith("\xcf\xfa\xed\xfe"), startsWith("\xce\xfa\xed\xfe"):
 		return wrongPlatform("a Mach-O file for macOS")

@@ -139,11 +139,11 @@ type vdsoTables struct {
 	names          [128]byte
 }
 
-// versionDefinition is an Elf64_Verdef with its Elf64_Verdaux.
+// versionDefinition is an Elf64_Verdef with its Elf64_Verdaux, without flags or successors.
 type versionDefinition struct {
-	revision, flags, index, count uint16
-	hash, auxiliary, next         uint32
-	name, nextAuxiliary           uint32
+	revision, _, index, count uint16
+	hash, auxiliary, _        uint32
+	name, _                   uint32
 }
 
 // buildVDSO returns the page of the vDSO.
