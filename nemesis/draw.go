@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -21,6 +22,7 @@ func (s Space) Draw(seed uint64) Plan {
 	p := s.Generator().Example(int(RapidSeed(seed)))
 	p.Seed, p.Preemption = seed, s.Preemption.Draw(seed)
 	s.maybeAim(&p)
+	s.drawFromOwnStreams(&p)
 	return p
 }
 
@@ -153,35 +155,60 @@ func (p *Plan) beginCalmly(calm time.Duration) {
 
 // drawFaults draws those kinds of faults that are drawn late, or all others.
 func (s Space) drawFaults(d *Drawing, thin, late bool) {
-	p := d.plan
 	defer func() { d.eligible, d.facts = nil, nil }()
 	for _, k := range s.Faults {
-		kind := kindNamed(k.Kind)
-		if kind.Late != late || len(kind.During) > 0 {
+		if kind := kindNamed(k.Kind); kind.Late == late && len(kind.During) == 0 && !kind.OwnStream {
+			d.addFaultsOfKind(kind, k, thin)
+		}
+	}
+}
+
+// drawFromOwnStreams adds the kinds with Kind.OwnStream to a finished plan.
+func (s Space) drawFromOwnStreams(p *Plan) {
+	added := *p
+	added.Faults, added.Ops = nil, nil
+	for i, k := range s.Faults {
+		if kind := kindNamed(k.Kind); kind.OwnStream {
+			repeats := collect.Count(s.Faults[:i], func(earlier FaultKind) bool { return earlier.Kind == k.Kind })
+			stream := sim.NewStream(p.Seed, "fault "+k.Kind, uint64(repeats))
+			d := &Drawing{dice: dice{stream: &stream}, space: &s, plan: &added, roles: s.Roles}
+			d.addFaultsOfKind(kind, k, s.thin)
+		}
+	}
+	if len(added.Faults) == 0 {
+		return
+	}
+	if s.Calm > 0 {
+		added.beginCalmly(s.calmTime(p))
+	}
+	p.Faults = append(p.Faults, added.Faults...)
+	p.tidyFaults()
+}
+
+// addFaultsOfKind draws the faults of one entry of Space.Faults.
+func (d *Drawing) addFaultsOfKind(kind *kind, k FaultKind, thin bool) {
+	s, p := d.space, d.plan
+	k = k.of(kind)
+	if p.Nodes < kind.Nodes || !d.restrictTo(kind) || s.Swarm && !thin && !d.chance(k.share()) {
+		return
+	}
+	if s.Swarm {
+		k.Window = d.extreme(k)
+	}
+	for range between(d, k.Count) {
+		if thin && !d.chance(k.share()) {
 			continue
 		}
-		k = k.of(kind)
-		if p.Nodes < kind.Nodes || !d.restrictTo(kind) || s.Swarm && !thin && !d.chance(k.share()) {
-			continue
+		e := Event{At: d.moment(time.Microsecond)}
+		if d.facts = nil; !kind.instant() {
+			e.Until = min(e.At+d.Span(k.Window), p.Duration)
+			d.facts = s.Facts
 		}
-		if s.Swarm {
-			k.Window = d.extreme(k)
-		}
-		for range between(d, k.Count) {
-			if thin && !d.chance(k.share()) {
-				continue
-			}
-			e := Event{At: d.moment(time.Microsecond)}
-			if d.facts = nil; !kind.instant() {
-				e.Until = min(e.At+d.Span(k.Window), p.Duration)
-				d.facts = s.Facts
-			}
-			e.Fault = kind.draw(d, k)
-			e.On, d.on = d.on, Trigger{}
-			p.Faults = append(p.Faults, e)
-			if k.CrashAfter > 0 && d.chance(k.CrashAfter) {
-				d.crashAfter(e)
-			}
+		e.Fault = kind.draw(d, k)
+		e.On, d.on = d.on, Trigger{}
+		p.Faults = append(p.Faults, e)
+		if k.CrashAfter > 0 && d.chance(k.CrashAfter) {
+			d.crashAfter(e)
 		}
 	}
 }

@@ -54,6 +54,9 @@ type Kind[F Fault] struct {
 	Brief FaultKind
 	// Late has the kind drawn after all others. So a space that gets it keeps the rest of the plans of its seeds.
 	Late bool
+	// OwnStream has Space.Draw add the kind to the finished plan, from a random stream of its own. The rest of a seed's plan, even
+	// its aimed faults, is then the same with and without the kind, which should have no Aim. Space.Generator omits it.
+	OwnStream bool
 	// Scripted says that a search writes such faults into plans, within what the space tolerates. They are never drawn, so
 	// the kind needs no Draw, and FaultNames omits it.
 	Scripted bool

@@ -70,7 +70,7 @@ func register[F Fault](k Kind[F]) {
 // eraseType is the kind with functions that take any Fault.
 func (k Kind[F]) eraseType() Kind[Fault] {
 	erased := Kind[Fault]{
-		Name: k.Name, Nodes: max(k.Nodes, 1), FindsNodes: k.FindsNodes, Usual: k.Usual, Brief: k.Brief, Late: k.Late,
+		Name: k.Name, Nodes: max(k.Nodes, 1), FindsNodes: k.FindsNodes, Usual: k.Usual, Brief: k.Brief, Late: k.Late, OwnStream: k.OwnStream,
 		Scripted: k.Scripted, StrikesDown: k.StrikesDown, Pauses: k.Pauses, Story: k.Story, During: k.During, ModelOnly: k.ModelOnly,
 		Fields: func(f *Fault, c *Codec) {
 			own, _ := (*f).(F) // nil while it is read

@@ -48,6 +48,7 @@ type World struct {
 	history   []*Op
 	ops       []Op // the chunk that history's next elements are taken from
 	detail    *detail
+	shared    []any // pointers to distinct types: see Shared
 }
 
 // Config is what a World is made of.
