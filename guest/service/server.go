@@ -6,6 +6,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/tcp"
+	"github.com/seedbed-sim/seedbed/internal/contract/simtls"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -93,6 +94,9 @@ type Conn struct {
 	ended         bool // no more input will arrive
 	closed        bool // by the service
 	released      bool // inner is closed
+
+	tls       *simtls.Server // if set, input is plaintext and output is ciphertext
+	tlsFailed func(reason string)
 }
 
 // Peer returns the client's node.
@@ -110,7 +114,7 @@ func (c *Conn) Ended() bool { return c.ended }
 // Send queues a copy of b. It does nothing on a connection that is closed or has failed.
 func (c *Conn) Send(b []byte) {
 	if !c.closed {
-		c.output = append(c.output, b...)
+		c.appendOutput(b)
 		c.flushOutput()
 		c.server.armTimer()
 	}
@@ -119,6 +123,7 @@ func (c *Conn) Send(b []byte) {
 // Close closes the connection once the queued output is sent.
 func (c *Conn) Close() {
 	c.closed, c.ended, c.input = true, true, nil
+	c.closeTLS()
 	c.flushOutput()
 	c.server.armTimer()
 }
@@ -127,6 +132,7 @@ func (c *Conn) Close() {
 func (c *Conn) Reset() {
 	if !c.released {
 		c.output = nil
+		c.tls = nil // no close_notify
 		c.inner.SetOptions(tcp.Options{ResetOnClose: true})
 		c.Close()
 	}
@@ -151,9 +157,9 @@ func (c *Conn) readInput() {
 		return
 	}
 	if arrived := c.inner.Unread(); len(arrived) > 0 {
-		c.input = append(c.input, arrived...)
+		c.appendInput(arrived)
 		c.inner.Consume(len(arrived))
 	}
-	c.ended = c.inner.IsReadClosed()
+	c.ended = c.ended || c.inner.IsReadClosed()
 	c.readable()
 }

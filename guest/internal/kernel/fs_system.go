@@ -43,6 +43,7 @@ func (fs *fileSystem) provideSystemFiles() {
 	fs.provideDefault("etc/passwd", regularMode, users)
 	fs.provideDefault("etc/protocols", regularMode, protocols)
 	fs.provideDefault("etc/services", regularMode, services)
+	fs.provideCertificates()
 	if m.config.TimeZones == "" {
 		return
 	}
