@@ -45,6 +45,7 @@ type Run struct {
 	panicked  *sim.Violation    // in Build or Judge
 	watch     *Watch            // may be nil
 	diagnosis Diagnosis         // of the violation
+	hints     []string          // see AddHint
 	waived    []Waiver
 	err       error // see Abort
 }
@@ -366,6 +367,7 @@ func (r *Run) buildResult(stopped bool) Result {
 		res.Ops = verdict.Witnesses()
 	}
 	r.fillSymptom(&res, verdict)
+	r.appendHints(&res)
 	if stopped && res.Verdict == checkers.Unknown {
 		res.Verdict, res.Property, res.Detail = checkers.Valid, "", ""
 	}

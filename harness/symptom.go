@@ -26,6 +26,24 @@ func (r *Run) Diagnose(d Diagnosis) {
 	}
 }
 
+// maxHints keeps a finding readable if a program provokes ever new hints.
+const maxHints = 8
+
+// AddHint records a line that may explain a failure, such as a request that the simulation does not support. If the run has a
+// violation, its detail ends with the first few distinct hints. They are no part of its signature.
+func (r *Run) AddHint(line string) {
+	if len(r.hints) < maxHints && !slices.Contains(r.hints, line) {
+		r.hints = append(r.hints, line)
+	}
+}
+
+// appendHints must follow fillSymptom, which may read the detail.
+func (r *Run) appendHints(res *Result) {
+	if res.Verdict == checkers.Invalid && len(r.hints) > 0 {
+		res.Detail = strings.TrimRight(res.Detail, "\n") + "\n" + strings.Join(r.hints, "\n")
+	}
+}
+
 // Waiver is a violation that a scenario was configured to overlook.
 type Waiver struct{ Property, Symptom string }
 

@@ -93,7 +93,7 @@ type Run struct {
 	*harness.Run
 	Nodes []sim.NodeID // in the order of Service.Nodes
 
-	// Unsupported counts a request that the service does not implement. Sweeps list them by name.
+	// Unsupported counts a request that the service does not implement. Sweeps and findings list them by name.
 	Unsupported func(request string)
 	// Await is Liveness with the spec's recovery time as its budget. It first looks once all programs run, the clients are served and
 	// the workload has ended.

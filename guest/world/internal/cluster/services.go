@@ -92,7 +92,9 @@ type runningService struct {
 func (c *Cluster) startServices(r *harness.Run, await func(name string, p harness.Progress)) {
 	for _, s := range c.Services {
 		instance := s.Start(&service.Run{Run: r, Nodes: s.IDs, Await: await, Unsupported: func(request string) {
-			r.Contents.Add(unsupportedRequest+s.Name+": "+harness.Printable(symptom.Excerpt(request)), 1)
+			line := unsupportedRequest + s.Name + ": " + harness.Printable(symptom.Excerpt(request))
+			r.Contents.Add(line, 1)
+			r.AddHint(line)
 		}})
 		for range s.IDs {
 			r.World.Add(instance.Node)
