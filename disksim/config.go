@@ -22,6 +22,9 @@ type Config struct {
 	// Stale has the blocks of a file whose data a crash took hold what they held before: the size reached the medium before
 	// the data, as ext4 does it with data=writeback. Otherwise they read as zeros.
 	Stale bool `json:",omitempty"`
+	// Ext4Defaults gives a Linux guest that mounts the disk as ext4 the default options of that file system, which the package
+	// comment lists. It does not affect models.
+	Ext4Defaults bool `json:",omitempty"`
 }
 
 // Aftermath is what files show after a failed sync, as file systems differ in it. The package comment tells more.

@@ -1,9 +1,13 @@
 package disksim
 
-import "github.com/seedbed-sim/seedbed/sim"
+import (
+	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
+	"github.com/seedbed-sim/seedbed/sim"
+)
 
 // Crash implements sim.Storage. Its time and memory are in proportion to the unsynced mutations, not to the files.
 func (d *Disk) Crash(departed uint64) {
+	d.persistAged()
 	if d.watcher != nil {
 		defer d.watcher.beginCrash(departed)()
 	}
@@ -13,6 +17,7 @@ func (d *Disk) Crash(departed uint64) {
 	d.issued = min(d.issued, departed)
 	d.aborted, d.readOnly = false, false
 
+	d.ext4.retract(departed)
 	unsynced := false
 	for _, ino := range d.dirty {
 		ino.retract(departed)
@@ -32,6 +37,7 @@ func (d *Disk) Crash(departed uint64) {
 		ino.dirty = false
 	}
 	d.nextCrash, d.nextLoss, d.tidied = 0, nil, 0
+	d.ext4 = nil
 	clear(d.dirty)
 	clear(d.journal)
 	d.dirty, d.journal, d.used = d.dirty[:0], d.journal[:0], 0
@@ -56,6 +62,7 @@ func (ino *inode) resetView() {
 	ino.failures, ino.noticed, ino.links = 0, false, 0
 	if u := ino.unix; u != nil {
 		u.layoutChanged, u.inodeChanged, u.entriesSynced = 0, 0, 0
+		u.holeFilled = 0
 	}
 }
 
@@ -76,7 +83,13 @@ func (d *Disk) decide() {
 	if d.nextLoss != nil {
 		d.applyLoss(&c, *d.nextLoss)
 	}
+	if d.spared == searchhook.SpareAll {
+		c.mode = KeepAll
+	}
 
+	if d.ext4 != nil {
+		d.decideJournal(&c, draws.At(4))
+	}
 	if d.decidesByDirectory() {
 		d.decideByDirectory(&c)
 	} else {
@@ -85,6 +98,9 @@ func (d *Disk) decide() {
 			d.decideNames(&c, parts)
 			rest = rest[len(parts):]
 		}
+	}
+	if d.spared == searchhook.SpareContent {
+		return
 	}
 	torn := false
 	for _, ino := range d.dirty {

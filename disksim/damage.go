@@ -60,6 +60,7 @@ func (d *Disk) Wipe() {
 	d.void()
 	d.entries, d.journal, d.dirty, d.removed, d.used = nil, nil, nil, nil, 0
 	d.unix = nil
+	d.ext4 = nil
 	d.stats.Wiped++
 }
 

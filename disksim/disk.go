@@ -41,9 +41,11 @@ type Disk struct {
 	removed      []*inode // whose blocks new files get, oldest first; only if config.Stale
 	stats        Stats
 
-	nextLoss *searchhook.Loss // replaces the draws of the next crash; usually nil
+	nextLoss *searchhook.Loss  // replaces the draws of the next crash; usually nil
+	spared   searchhook.Spared // what no crash loses; usually nothing
 
-	unix *unixDisk // nil until it is mounted
+	unix *unixDisk    // nil until it is mounted
+	ext4 *ext4Journal // nil unless this boot has mounted it with Config.Ext4Defaults, and syncs work
 
 	watcher *watcher // nil unless the run is observed
 }
@@ -196,6 +198,7 @@ func (d *Disk) syncedAll(s *syncing) {
 }
 
 func (d *Disk) syncedNames(upto uint64) {
+	d.ext4.commit(upto)
 	n := 0
 	for ; n < len(d.journal) && d.journal[n].seq <= upto; n++ {
 		d.apply(&d.journal[n])
@@ -224,6 +227,7 @@ func (d *Disk) begin(s *syncing) (latency time.Duration) {
 	s.token, s.upto, s.failure = d.token, d.issued, d.drawSyncOutcome(k)
 	if s.failure != none {
 		d.stats.SyncErrors++
+		d.persistAged() // before the failure can stop the journal, or give up old data
 	}
 	if s.failure == none || !s.waited {
 		d.syncing = append(d.syncing, *s)
@@ -296,6 +300,7 @@ func (d *Disk) mutate(ino *inode, n int64) uint64 {
 		d.used += n
 	}
 	d.issued++
+	d.noteIssueTime()
 	return d.issued
 }
 

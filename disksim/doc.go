@@ -68,6 +68,20 @@
 // well. The crash decides about that, as always. If it was a sync in the background, changes are taken until it completes,
 // but no other sync succeeds.
 //
+// # ext4's default options
+//
+// With Config.Ext4Defaults, a volume that is mounted as ext4 differs from the above:
+//
+//   - Names and sizes change in the order of one journal, of which a crash keeps a prefix. A size can still precede its data.
+//   - Changes of names and truncations are durable after 5 s, and data after 35 s, unless a failed sync gave it up.
+//   - If a file with unsynced new blocks is renamed over another, or closed after a truncation to zero, the commit of that
+//     operation makes its data durable (auto_da_alloc).
+//   - Space is allocated in blocks of 4 KiB.
+//   - Each open handle reports a failed sync, also with KeepPages.
+//
+// The first three need a drive that honors flushes, so they do not hold for a guest whose syncs lie. On a volume of either kind,
+// EvictPages then acts at once after half of the failures.
+//
 // # Damage
 //
 // Rot, Misdirect, Spoil and Wipe take what was synced; nothing undoes them. The first three hit data at rest only: what a

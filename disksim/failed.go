@@ -62,14 +62,33 @@ func (d *Disk) applySyncFailure(s *syncing) {
 
 // abandonMutations gives up the mutations of a file that a failed sync covered. What another one under way will write is not its loss.
 func (d *Disk) abandonMutations(ino *inode, upto uint64) {
-	if !ino.abandon(d.lastSyncingMutation(ino), upto) || d.config.Aftermath == KeepPages {
+	if !ino.abandon(d.lastSyncingMutation(ino), upto) || !d.reportsToEachHandle() {
 		return
 	}
 	ino.failures++
 	ino.noticed = false
 	if d.config.Aftermath == RevertFiles {
 		d.rereadFromMedium(ino, false)
+	} else if d.evictsAtOnce(ino) {
+		d.evictFile(ino)
 	}
+}
+
+func (d *Disk) reportsToEachHandle() bool {
+	return d.config.Aftermath != KeepPages || d.hasExt4Defaults()
+}
+
+// evictsAtOnce draws whether the pages that a sync has just given up are evicted before the program can read them again.
+func (d *Disk) evictsAtOnce(ino *inode) bool {
+	return d.config.Aftermath == EvictPages && d.config.Ext4Defaults && d.unix != nil &&
+		sim.Chance(sim.NewStream(d.seed, "disk.evict", uint64(d.id), d.boots, ino.id).At(ino.failures), sim.Million/2)
+}
+
+func (d *Disk) evictFile(ino *inode) {
+	if d.watcher != nil {
+		d.watcher.reportEviction(ino)
+	}
+	d.rereadFromMedium(ino, true)
 }
 
 // lastSyncingMutation is the last mutation that the syncs under way will make durable in a file.
@@ -86,7 +105,7 @@ func (d *Disk) lastSyncingMutation(ino *inode) (upto uint64) {
 func (d *Disk) evictPages() {
 	for _, ino := range d.dirty {
 		if ino.abandoned {
-			d.rereadFromMedium(ino, true)
+			d.evictFile(ino)
 		}
 	}
 }
@@ -138,7 +157,7 @@ func (f *file) bindInode() {
 
 // hasUnreportedFailure reports whether the next sync through f tells of an earlier failure, once, and does nothing else.
 func (f *file) hasUnreportedFailure() bool {
-	return f.disk.config.Aftermath != KeepPages && f.told < f.live.failures
+	return f.disk.reportsToEachHandle() && f.told < f.live.failures
 }
 
 // markFailuresReported says that the node has been told, through f, of all failures so far.

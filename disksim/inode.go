@@ -22,7 +22,7 @@ type inode struct {
 	wasNamed  bool
 	unix      *unixInode // nil unless a volume has opened it
 
-	failures uint64 // syncs that gave up some of its mutations; not counted with KeepPages
+	failures uint64 // syncs that gave up some of its mutations; counted only if each handle reports them
 	noticed  bool   // somebody has been told of the last one
 
 	rest  int64   // bytes [0, rest) are at rest; <= ripe

@@ -71,6 +71,9 @@ func (d *Disk) listParts() (parts []part) {
 			}
 		}
 	}
+	if d.ext4 != nil {
+		parts = d.mergeJournalParts(parts)
+	}
 	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(a.seq, b.seq) })
 	return parts
 }

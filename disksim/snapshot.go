@@ -17,12 +17,23 @@ type controller struct{ disk *Disk }
 
 func (c controller) SetLoss(loss searchhook.Loss) { c.disk.nextLoss = &loss }
 
+func (c controller) Spare(s searchhook.Spared) { c.disk.spared = s }
+
 func (c controller) Version() any {
 	type version struct {
 		stats         Stats
 		inodes, syncs uint64 // Install adds a file, and the start of a sync may evict pages
+		aged          horizon
 	}
-	return version{c.disk.stats, c.disk.inodes, c.disk.token}
+	aged := c.disk.findHorizon()
+	if aged.committed > 0 {
+		// Time changes the disk only while the horizon passes unsynced mutations.
+		oldest, newest := c.disk.span()
+		if newest == 0 || aged.committed < oldest {
+			aged = horizon{}
+		}
+	}
+	return version{c.disk.stats, c.disk.inodes, c.disk.token, aged}
 }
 
 func (c controller) Snapshot(departed uint64) searchhook.Snapshot {
@@ -35,6 +46,8 @@ func (c controller) Snapshot(departed uint64) searchhook.Snapshot {
 		bare := inode{id: ino.id, unix: ino.unix}
 		return bare.clone()
 	})
+	s.disk.persistUpTo(c.disk.findHorizon())
+	s.disk.ext4.retract(departed)
 	for _, ino := range s.disk.dirty {
 		ino.retract(departed)
 	}
@@ -115,6 +128,12 @@ func (d *Disk) clone(cloneFile func(*inode) *inode) *Disk {
 	}
 	for _, ino := range d.removed {
 		c.removed = append(c.removed, file(ino))
+	}
+	if d.ext4 != nil {
+		c.ext4 = &ext4Journal{}
+		for _, r := range d.ext4.records {
+			c.ext4.records = append(c.ext4.records, record{r.seq, file(r.ino), r.kind})
+		}
 	}
 	if d.unix != nil {
 		c.unix = &unixDisk{root: file(d.unix.root), unordered: d.unix.unordered}

@@ -12,6 +12,7 @@ import (
 type unixDisk struct {
 	root          *inode
 	unordered     bool            // a crash decides about names directory by directory
+	ext4Defaults  bool            // Config.Ext4Defaults applies
 	overcommitted int64           // bytes written beyond the capacity since it was set; they take no room from other writes
 	installed     map[string]bool // names of Install
 }
@@ -21,10 +22,12 @@ type unixInode struct {
 	attributes volume.Attributes
 	extents    volume.Extents // cover all data; they take capacity, and the size does not
 	allocated  int64          // bytes in extents
+	inBlocks   bool           // extents begin and end at multiples of blockSize
 
 	// Sequence numbers of mutations.
 	layoutChanged uint64 // the last change of size or blocks, or the creation
 	inodeChanged  uint64 // the last change of any kind; >= layoutChanged
+	holeFilled    uint64 // the last write that took new space
 	entriesSynced uint64 // of a directory: changes of its entries up to here are durable
 }
 
@@ -39,9 +42,9 @@ func (ino *inode) usage() int64 {
 // repairExtents makes the extents agree with content that a crash or a failed sync has changed.
 func (ino *inode) repairExtents() {
 	if u := ino.unix; u != nil {
-		u.extents = u.extents.Remove(volume.Extent{Off: ino.size, End: math.MaxInt64})
+		u.extents = u.extents.Remove(volume.Extent{Off: u.roundUp(ino.size), End: math.MaxInt64})
 		ino.eachChunk(0, ino.size, func(data []byte, off int64) {
-			u.extents = u.extents.Add(volume.Extent{Off: off, End: off + int64(len(data))})
+			u.extents = u.extents.Add(u.roundOut(volume.Extent{Off: off, End: off + int64(len(data))}))
 		})
 		u.allocated = u.extents.Count(volume.Extent{End: math.MaxInt64})
 	}
@@ -118,6 +121,7 @@ func (m mount) Bind(bindings []volume.Binding) error {
 	}
 	d := m.disk
 	d.issued++
+	d.noteIssueTime()
 	for _, b := range bindings {
 		e := d.entry(b.Name)
 		part := change{seq: d.issued, ordered: true, from: e, ino: e.live, carried: b.Directory == nil}
@@ -167,6 +171,9 @@ func (v *view) openInode(ino *inode) *inodeHandle {
 		ino.unix = &unixInode{allocated: ino.size, layoutChanged: v.disk.issued, inodeChanged: v.disk.issued}
 		ino.unix.extents = ino.unix.extents.Add(volume.Extent{End: ino.size})
 	}
+	if v.disk.hasExt4Defaults() && !ino.unix.inBlocks {
+		v.disk.allocateInBlocks(ino)
+	}
 	h := &inodeHandle{own: entry{live: ino}}
 	h.view, h.entry = v, &h.own
 	h.bindInode()
@@ -189,18 +196,18 @@ func (h *inodeHandle) Write(p []byte, off int64, whenFull volume.WhenFull) (int,
 	}
 	d, ino, u := h.disk, h.live, h.live.unix
 	target := volume.Extent{Off: off, End: off + int64(len(p))}
-	growth := int64(len(p)) - u.extents.Count(target)
+	growth := u.countUnallocated(u.roundOut(target))
 	if whenFull == volume.Overcommit {
 		if d.config.Capacity > 0 && growth > d.capacity()-d.used && ino.gone == 0 {
 			d.unix.overcommitted += growth
 		}
 	} else if d.full(growth) {
-		target.End = u.extents.Reach(off, max(d.capacity()-d.used, 0))
-		if whenFull == volume.WriteNothing || target.End == off {
+		target.End = u.extents.Reach(u.roundDown(off), u.roundDown(max(d.capacity()-d.used, 0)))
+		if whenFull == volume.WriteNothing || target.End <= off {
 			return 0, sim.ErrDiskFull
 		}
 		p = p[:target.End-off]
-		growth = int64(len(p)) - u.extents.Count(target)
+		growth = u.countUnallocated(u.roundOut(target))
 	}
 	if !h.port.Write(p) {
 		return 0, sim.ErrVoid
@@ -210,7 +217,10 @@ func (h *inodeHandle) Write(p []byte, off int64, whenFull volume.WhenFull) (int,
 	if growth > 0 || target.End > ino.size || ino.chunkAt(off) == nil || ino.chunkAt(target.End-1) == nil {
 		u.layoutChanged = u.inodeChanged
 	}
-	d.allocate(ino, target, growth)
+	if growth > 0 {
+		u.holeFilled = u.inodeChanged
+	}
+	d.allocate(ino, u.roundOut(target), growth)
 	ino.put(u.inodeChanged, p, off)
 	return len(p), nil
 }
@@ -229,6 +239,7 @@ func (h *inodeHandle) Resize(size int64) error {
 			return sim.ErrVoid
 		}
 		ino.truncate(d.mutate(ino, 0), size)
+		d.addRecord(ino, truncation)
 	}
 	ino.unix.inodeChanged, ino.unix.layoutChanged = d.issued, d.issued
 	return nil
@@ -239,7 +250,8 @@ func (h *inodeHandle) Allocate(e volume.Extent) error {
 		return err
 	}
 	u := h.live.unix
-	growth := e.End - e.Off - u.extents.Count(e)
+	e = u.roundOut(e)
+	growth := u.countUnallocated(e)
 	if h.disk.full(growth) {
 		return sim.ErrDiskFull
 	}
@@ -277,6 +289,7 @@ func (d *Disk) allocate(ino *inode, e volume.Extent, growth int64) {
 }
 
 func (d *Disk) deallocate(ino *inode, e volume.Extent) {
+	e = ino.unix.roundIn(e)
 	d.charge(ino, -ino.unix.extents.Count(e))
 	ino.unix.extents = ino.unix.extents.Remove(e)
 }
@@ -292,7 +305,8 @@ func (d *Disk) charge(ino *inode, bytes int64) {
 func (d *Disk) makeDense(ino *inode) {
 	if ino.unix != nil {
 		d.deallocate(ino, volume.Extent{End: math.MaxInt64})
-		d.allocate(ino, volume.Extent{End: ino.size}, ino.size)
+		space := ino.unix.roundUp(ino.size)
+		d.allocate(ino, volume.Extent{End: space}, space)
 		ino.unix.inodeChanged, ino.unix.layoutChanged = d.issued, d.issued
 	}
 }

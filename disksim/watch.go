@@ -105,6 +105,25 @@ func (w *watcher) reportSync(token uint64, err error) {
 	w.observer.ObserveFile(w.disk.id, e)
 }
 
+// reportEviction reports the writes that a failed sync gave up, before they leave the page cache.
+func (w *watcher) reportEviction(ino *inode) {
+	var evicted volume.Extents
+	for _, m := range ino.log[ino.head:] {
+		written := volume.Extent{Off: m.off, End: m.end}
+		if m.fate == abandoned && !m.isCut() {
+			evicted = evicted.Add(written)
+		} else {
+			evicted = evicted.Remove(written)
+		}
+	}
+	i := slices.IndexFunc(w.disk.entries, func(e *entry) bool { return e.live == ino })
+	if i >= 0 && len(evicted) > 0 {
+		w.observer.ObserveFile(w.disk.id, fileop.Event{
+			Op: fileop.Evict, Path: w.disk.entries[i].name, Offset: evicted[0].Off, Bytes: evicted.Count(volume.Extent{End: math.MaxInt64}),
+		})
+	}
+}
+
 // noteMissed records that the crash lost the bytes [off, end) of a mutation. w may be nil.
 func (w *watcher) noteMissed(seq uint64, off, end int64) {
 	if w != nil {

@@ -297,10 +297,12 @@ func TestDisksInPlans(t *testing.T) {
 		json string
 	}{
 		{disksim.Config{}, `"disk": {"sync_min": "1ms"}`},
+		{disksim.Config{Ext4Defaults: true}, `"disk": {"sync_min": "1ms", "ext4_defaults": true}`},
 		{disksim.Config{Aftermath: disksim.EvictPages}, `"disk": {"sync_min": "1ms", "aftermath": "evict-pages"}`},
 		{disksim.Config{Aftermath: disksim.RevertFiles, Stale: true}, `"disk": {"sync_min": "1ms", "aftermath": "revert-files", "stale": true}`},
 	} {
 		p.Disk.Aftermath, p.Disk.Stale = c.disk.Aftermath, c.disk.Stale
+		p.Disk.Ext4Defaults = c.disk.Ext4Defaults
 		data, err := p.JSON()
 		require.NoError(t, err)
 		require.Contains(t, string(data), c.json)

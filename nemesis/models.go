@@ -42,6 +42,7 @@ func diskFields(c *Codec, d *disksim.Config) {
 		})
 		c.maybe("aftermath", d.Aftermath != disksim.KeepPages, func() { choice(c, &d.Aftermath, aftermaths) })
 		c.maybe("stale", d.Stale, func() { c.flag(&d.Stale) })
+		c.Flag("ext4_defaults", &d.Ext4Defaults)
 	})
 }
 
@@ -105,4 +106,13 @@ func diskText(d disksim.Config) string {
 		text += ", new blocks are stale"
 	}
 	return text
+}
+
+// resetAftermath leaves page eviction in the plan of a real program only if the failure needs it.
+func (s *shrinking) resetAftermath() {
+	p := s.plan
+	if p.Disk.Ext4Defaults && p.Disk.Aftermath != disksim.KeepPages {
+		p.Disk.Aftermath = disksim.KeepPages
+		s.try(1, func(int) Plan { return p })
+	}
 }

@@ -24,6 +24,7 @@ func (p Plan) Shrink(at time.Duration, fails Oracle) Plan {
 	s := &shrinking{plan: p, at: at, fails: fails}
 	s.cut()
 	s.resetSettings()
+	s.resetAftermath()
 	s.late()
 	for s.chances = 0; s.chances <= mostChances; s.chances = max(1, 2*s.chances) {
 		for shrunk := true; shrunk; {

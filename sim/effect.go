@@ -190,6 +190,9 @@ func (p *port) Observer() Observer {
 	return p.w.config.Observer
 }
 
+// Progress lets a Storage age its mutations: it returns the true time, and how many of them have left the node.
+func (p *port) Progress() (now clock.Time, departed uint64) { return p.w.now, p.departed }
+
 func (p *port) Write(data []byte) bool {
 	n := (*incarnation)(p)
 	if n.guard != 0 && !n.gate() {

@@ -21,9 +21,10 @@ const (
 	Deallocate Op = "deallocate"
 	Rename     Op = "rename"
 	Remove     Op = "remove"
-	Sync       Op = "sync" // reported when it completes
-	Map        Op = "map"  // into memory; reported only if the disk is too full for it
-	Read       Op = "read" // reported only if the disk fails it
+	Sync       Op = "sync"  // reported when it completes
+	Map        Op = "map"   // into memory; reported only if the disk is too full for it
+	Read       Op = "read"  // reported only if the disk fails it
+	Evict      Op = "evict" // the page cache drops data whose sync failed, so reads return the older content
 )
 
 // Reasons why an operation was not durable at a crash.
@@ -74,7 +75,7 @@ func (e Event) IsDestructive() bool {
 }
 
 // IsTrouble reports whether the event is a loss or a disk error. Logs show the others only on request.
-func (e Event) IsTrouble() bool { return e.Lost || e.IsDiskError() }
+func (e Event) IsTrouble() bool { return e.Lost || e.Op == Evict || e.IsDiskError() }
 
 // Quota bounds the events that a trace keeps of one step. Failures and losses count apart, so that no burst of writes hides them.
 type Quota struct{ ordinary, failed int }

@@ -34,7 +34,7 @@ func (e Event) String() string {
 		text += " to " + Quote(e.To)
 	case Truncate:
 		text += " to " + wording.Plural(e.Bytes, "byte")
-	case Write, Allocate, Deallocate:
+	case Write, Allocate, Deallocate, Evict:
 		text += fmt.Sprintf(": %s at offset %d", wording.Plural(e.Bytes, "byte"), e.Offset)
 	}
 	if e.Discarded > 0 {

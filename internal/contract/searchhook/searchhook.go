@@ -51,7 +51,17 @@ type Disk interface {
 	Version() any
 	// SetLoss decides the outcome of the next crash.
 	SetLoss(Loss)
+	// Spare keeps all later crashes from losing some changes, to find out which loss a failure needs.
+	Spare(Spared)
 }
+
+// Spared is a class of unsynced changes.
+type Spared uint8
+
+const (
+	SpareContent Spared = iota + 1 // the data and sizes of files, but not their names
+	SpareAll
+)
 
 // Snapshot is a disk at a crash point. Its unsynced changes consist of parts, which a crash keeps or loses: sectors of
 // writes, changes of size, and directory operations.

@@ -29,6 +29,19 @@ type BacklogLimiter interface {
 	LimitBacklog(bytes int64)
 }
 
+// Ext4 is a Volume that can behave as ext4 does with its default options.
+type Ext4 interface {
+	// UseDefaults turns them on if the disk is configured so, and reports whether it is. It must precede any other use of the
+	// volume. With lyingSync the drive ignores flushes, so that the journal makes nothing durable.
+	UseDefaults(lyingSync bool) bool
+	// NoteReplacement says that the latest Bind renamed f over another file. If f has new blocks, no crash keeps that without its data.
+	NoteReplacement(f File)
+	// AllocateDelayed has the next commit of the journal make the data of f durable, if it has new blocks.
+	AllocateDelayed(f File)
+	// Duplicate is Reopen, but the new handle also reports the failed syncs that f has yet to report.
+	Duplicate(f File) File
+}
+
 // Mapper is a node whose program may map files into its memory.
 type Mapper interface {
 	// DirtyPages returns copies of the pages with stores that the volume has not seen yet. It changes nothing.
