@@ -41,7 +41,8 @@ type located struct {
 func decode(up, down *stream, port uint16) *decoder {
 	d := &decoder{protocol: TCP, port: port, up: direction{stream: up}, down: direction{stream: down}}
 	switch {
-	case isTLSHandshake(up.data): // which has only sizes
+	case isTLSHandshake(up.data):
+		d.decodeTLS()
 	case bytes.HasPrefix(up.data, []byte(http2Preface)):
 		d.decodeHTTP2(nil)
 	case bytes.HasPrefix(up.data, []byte("*")):
