@@ -10,7 +10,7 @@ import (
 // Effect is what a fault does to a request.
 type Effect uint8
 
-// The last two effects are weaker than S3, as some compatible stores are.
+// StaleListing, IgnoredConditions and ForgottenUpload are weaker than S3, as some compatible stores are.
 const (
 	LostResponse      Effect = iota + 1 // a write is applied, and the client gets Fault.Delivery
 	LateWrite                           // the client gets Fault.Delivery, and the write is performed at Fault.Until
@@ -20,22 +20,25 @@ const (
 	Outage                              // the request is not performed, and the client gets Fault.Delivery
 	StaleListing                        // a listing shows the bucket as of Fault.Delay earlier
 	IgnoredConditions                   // a write is performed as if it had no conditions
+	EmbeddedError                       // a copy, a completion or some deletions of a batch are not performed, although HTTP's status is 200
+	ForgottenUpload                     // a repeated completion or abort of an upload gets 404
 )
 
 // Delivery is what reaches the client of a request.
 type Delivery uint8
 
-// A model sees Reset and Truncated as a Response with status 0.
+// A model sees Reset and Truncated as a Response with status 0, and ErrorInBody as status 500.
 const (
 	Intact        Delivery = iota
 	InternalError          // status 500
 	Reset                  // a connection reset
 	Silence                // nothing
 	Truncated              // the headers and a part of the body
+	ErrorInBody            // status 200, with an error in place of the result
 )
 
 func (d Delivery) String() string {
-	return [...]string{"the response", "500 InternalError", "a connection reset", "nothing", "a truncated body"}[d]
+	return [...]string{"the response", "500 InternalError", "a connection reset", "nothing", "a truncated body", "200 with the error in its body"}[d]
 }
 
 // Fault affects a share of the requests that arrive while it is in force.
@@ -63,6 +66,10 @@ func (f *Fault) appliesTo(r *Request) bool {
 		return r.Op == GetObject || r.Op.isListing()
 	case StaleListing:
 		return r.Op == ListObjects
+	case EmbeddedError:
+		return r.Op == CopyObject || r.Op == UploadPartCopy || r.Op == CompleteMultipartUpload || r.Op == DeleteObjects
+	case ForgottenUpload:
+		return r.Op == CompleteMultipartUpload || r.Op == AbortMultipartUpload
 	}
 	return true
 }

@@ -11,8 +11,8 @@ import (
 
 type upload struct {
 	Upload
-	version  uint64 // of the store at its creation
-	metadata []Header
+	version  uint64   // of the store at its creation
+	template Object   // the attributes that the object gets from the upload's creation
 	checksum Checksum // without a value
 	parts    []part   // sorted by number
 }
@@ -33,14 +33,15 @@ func (s *Store) createUpload(now clock.Time, b *bucket, r *Request) *Response {
 	}
 	s.uploads++
 	id := fmt.Sprintf("upload-%08d", s.uploads)
-	b.uploads = append(b.uploads, &upload{Upload: Upload{r.Key, id, now}, version: s.version, metadata: r.Metadata, checksum: checksum})
+	template := Object{Modified: now, Metadata: r.Metadata, StorageClass: r.StorageClass, Tags: r.Tags}
+	b.uploads = append(b.uploads, &upload{Upload: Upload{r.Key, id, now}, version: s.version, template: template, checksum: checksum})
 	return &Response{Status: 200, UploadID: id}
 }
 
 func (s *Store) continueUpload(now clock.Time, b *bucket, r *Request) *Response {
 	i := slices.IndexFunc(b.uploads, func(u *upload) bool { return u.ID == r.UploadID && u.Key == r.Key })
 	if i < 0 {
-		return fail(404, "NoSuchUpload", "The upload does not exist; it may have been completed or aborted.")
+		return cmp.Or(b.repeatResponse(r), noSuchUpload())
 	}
 	u, response := b.uploads[i], &Response{Status: 204}
 	switch r.Op {
@@ -55,8 +56,40 @@ func (s *Store) continueUpload(now clock.Time, b *bucket, r *Request) *Response 
 	}
 	if response.OK() {
 		b.uploads = slices.Delete(b.uploads, i, i+1)
+		b.finished[u.ID] = finishedUpload{u.Key, r.Op, *response}
 	}
 	return response
+}
+
+type finishedUpload struct {
+	key      string
+	op       Op // that completed or aborted it
+	response Response
+}
+
+// repeatResponse returns the earlier response if r repeats the request that finished its upload, or else nil. A repetition writes
+// nothing, so its conditions do not matter.
+func (b *bucket) repeatResponse(r *Request) *Response {
+	u, found := b.finished[r.UploadID]
+	if !found || u.key != r.Key || u.op != r.Op {
+		return nil
+	}
+	if r.Op == CompleteMultipartUpload && !slices.EqualFunc(r.Parts, u.response.Parts, Part.identifies) {
+		return nil
+	}
+	return &u.response
+}
+
+// identifies reports whether a part that a completion lists is the stored one.
+func (p Part) identifies(stored Part) bool {
+	if p.Checksum.Algorithm == stored.Checksum.Algorithm && p.Checksum.Value != stored.Checksum.Value {
+		return false
+	}
+	return p.Number == stored.Number && strings.Trim(p.ETag, `"`) == strings.Trim(stored.ETag, `"`)
+}
+
+func noSuchUpload() *Response {
+	return fail(404, "NoSuchUpload", "The upload does not exist; it may have been completed or aborted.")
 }
 
 func (s *Store) uploadPart(u *upload, r *Request, body string) *Response {
@@ -118,12 +151,15 @@ func (s *Store) assembleParts(u *upload, listed []Part) (o *object, failure *Res
 			return nil, fail(400, "InvalidPartOrder", "The parts are not in ascending order.")
 		}
 	}
-	o = &object{Object: Object{Metadata: u.metadata}}
+	o = &object{Object: u.template}
 	var bodies []string
 	for n, want := range listed {
 		i, found := u.searchPart(want.Number)
-		if !found || strings.Trim(want.ETag, `"`) != strings.Trim(u.parts[i].ETag, `"`) {
-			return nil, fail(400, "InvalidPart", "Part %d is missing, or has another ETag.", want.Number)
+		if !found || !want.identifies(u.parts[i].Part) {
+			return nil, fail(400, "InvalidPart", "Part %d is missing, or has another ETag or checksum.", want.Number)
+		}
+		if algorithm := u.checksum.Algorithm; u.checksum.Composite && algorithm != "" && want.Checksum.Algorithm != algorithm {
+			return nil, fail(400, "InvalidRequest", "The upload uses the checksum %s, which the request lacks for part %d.", algorithm, want.Number)
 		}
 		p := u.parts[i]
 		if n < len(listed)-1 && p.Size < s.config.MinPartSize {

@@ -117,7 +117,9 @@ func (s *Store) putObject(now clock.Time, b *bucket, r *Request) *Response {
 	if failure := cmp.Or(s.checkSize(len(r.Body)), mismatch, r.checkWrite(b.findObject(r.Key))); failure != nil {
 		return failure
 	}
-	o := &object{Object{ETag: computeETag(r.Body), Metadata: r.Metadata, Checksum: checksum}, r.Body}
+	o := &object{Object{
+		ETag: computeETag(r.Body), Modified: now, Metadata: r.Metadata, Checksum: checksum, StorageClass: r.StorageClass, Tags: r.Tags,
+	}, r.Body}
 	s.commitChange(now, b, r.Key, o)
 	return &Response{Status: 200, Object: o.Object}
 }
@@ -145,10 +147,13 @@ func (s *Store) copyObject(now clock.Time, b *bucket, r *Request) *Response {
 	put := *r
 	put.Body, put.Checksum = source.body, Checksum{Algorithm: cmp.Or(r.Checksum.Algorithm, source.Checksum.Algorithm)}
 	if !r.Source.ReplaceMetadata {
-		if source == b.findObject(r.Key) && r.Checksum.Algorithm == "" {
-			return fail(400, "InvalidRequest", "A copy of an object onto itself must change its metadata.")
+		if source == b.findObject(r.Key) && r.Checksum.Algorithm == "" && r.StorageClass == "" {
+			return fail(400, "InvalidRequest", "A copy of an object onto itself must change its metadata, storage class or encryption.")
 		}
 		put.Metadata = source.Metadata
+	}
+	if !r.Source.ReplaceTags {
+		put.Tags = source.Tags
 	}
 	return s.putObject(now, b, &put)
 }
@@ -167,13 +172,17 @@ func (s *Store) deleteObject(now clock.Time, b *bucket, key string, c Conditions
 	return &Response{Status: 204}
 }
 
-func (s *Store) deleteObjects(now clock.Time, b *bucket, objects []Object) *Response {
+// deleteObjects keeps the objects for which fails is true, and reports an internal error for each.
+func (s *Store) deleteObjects(now clock.Time, b *bucket, objects []Object, fails func(index int) bool) *Response {
 	if len(objects) == 0 || len(objects) > maxPageSize {
 		return fail(400, "MalformedXML", "A batch must have 1 to %d keys, not %d.", maxPageSize, len(objects))
 	}
 	response := &Response{Status: 200}
-	for _, o := range objects {
-		result := s.deleteObject(now, b, o.Key, Conditions{IfMatch: o.ETag})
+	for i, o := range objects {
+		result := internalError()
+		if !fails(i) {
+			result = s.deleteObject(now, b, o.Key, Conditions{IfMatch: o.ETag})
+		}
 		result.Key = o.Key
 		response.Results = append(response.Results, *result)
 	}

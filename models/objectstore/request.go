@@ -25,6 +25,8 @@ const (
 	CopyObject              Op = "CopyObject"
 	DeleteObject            Op = "DeleteObject"
 	DeleteObjects           Op = "DeleteObjects"
+	PutObjectTagging        Op = "PutObjectTagging"
+	DeleteObjectTagging     Op = "DeleteObjectTagging"
 	ListObjects             Op = "ListObjects"
 	CreateMultipartUpload   Op = "CreateMultipartUpload"
 	UploadPart              Op = "UploadPart"
@@ -59,6 +61,9 @@ type Request struct {
 	Source   *Source  // of a copy
 	Objects  []Object // that DeleteObjects removes: each has a Key, and may have an ETag as its condition
 
+	StorageClass string   `sim:"aside"` // as in Object
+	Tags         []Header `sim:"aside"`
+
 	Delimiter string
 	After     string // a listing starts after this key; pass Response.Next for the next page
 	Limit     int    // of a page; 0 means Config.PageSize
@@ -79,9 +84,10 @@ type Source struct {
 	Bucket, Key string
 	Conditions
 	ReplaceMetadata bool // with the request's
+	ReplaceTags     bool `sim:"aside"`
 }
 
-// Header is an item of an object's metadata.
+// Header is an item of an object's metadata, or a tag.
 type Header struct{ Name, Value string }
 
 // Object is a stored object.
@@ -89,10 +95,14 @@ type Object struct {
 	Key      string
 	ETag     string // in quotes
 	Size     int
-	Modified clock.Time // in whole seconds
+	Modified clock.Time // in whole seconds; for a multipart upload, when it was created
 	Metadata []Header
 	Checksum Checksum
 	Parts    []Part // of a multipart upload
+
+	// Hashes leave these out, so that the saved runs of clients without them stay valid.
+	StorageClass string   `sim:"aside"` // empty means STANDARD
+	Tags         []Header `sim:"aside"`
 }
 
 // Part is a part of a multipart upload.

@@ -40,7 +40,7 @@ func (f Served) String() string { return "Served{" + f.Describe(f.Client.String(
 func (f Served) Access() (client sim.NodeID, object string, faulted bool) {
 	q := f.Request
 	address := Request{Bucket: q.Bucket, Key: q.Key, PartNumber: q.PartNumber, Source: q.Source}
-	hidden := []Effect{LostResponse, LateWrite, Outage, TruncatedBody, StaleListing, IgnoredConditions}
+	hidden := []Effect{LostResponse, LateWrite, Outage, TruncatedBody, StaleListing, IgnoredConditions, EmbeddedError, ForgottenUpload}
 	return f.Client, address.String(), slices.Contains(hidden, f.Effect)
 }
 
@@ -58,8 +58,24 @@ func (f Served) Describe(client string) string {
 		note = "; fault: the listing is stale"
 	case IgnoredConditions:
 		note = "; fault: its condition is ignored"
+	case EmbeddedError:
+		note = f.describeEmbeddedError(client)
+	case ForgottenUpload:
+		note = "; fault: the finished upload is forgotten"
 	}
 	return fmt.Sprintf("%s from %s: %s%s", f.Request, client, f.Response, note)
+}
+
+func (f Served) describeEmbeddedError(client string) string {
+	failed := slices.DeleteFunc(slices.Clone(f.Response.Results), func(r Response) bool { return r.Status != 500 })
+	if len(failed) == 0 {
+		return fmt.Sprintf("; fault: %s gets %s", client, f.Delivery)
+	}
+	keys := failed[0].Key
+	if len(failed) > 1 {
+		keys += fmt.Sprintf(" and %d more", len(failed)-1)
+	}
+	return "; fault: the body reports InternalError for " + keys
 }
 
 const serviceTimer = "object store"
@@ -91,7 +107,7 @@ func (s *Server) Receive(env sim.Env, from sim.NodeID, msg sim.Message) {
 	}
 	s.Submit(env, from, r, func(response *Response, d Delivery) {
 		switch d {
-		case Intact, InternalError:
+		case Intact, InternalError, ErrorInBody:
 			env.Send(from, response)
 		case Reset:
 			env.Send(from, &Response{ID: r.ID, Code: "ConnectionReset"})
@@ -135,6 +151,9 @@ func (s *Server) Timeout(env sim.Env, t sim.Timer) {
 	if c.Effect == TruncatedBody {
 		c.Delivery = Truncated
 	}
+	if c.Effect == EmbeddedError && !c.Response.OK() {
+		c.Delivery = ErrorInBody
+	}
 	c.Response.ID = c.Request.ID
 	env.Emit(c.Served)
 	if c.reply != nil {
@@ -170,12 +189,28 @@ func (s *Server) performWithFault(env sim.Env, c *call) (response *Response, str
 	case effect == IgnoredConditions && b != nil:
 		struck = r.Op == DeleteObjects || r.checkWrite(b.findObject(r.Key)) != nil
 		return s.store.Do(env.Now(), withoutConditions(r)), struck
+	case effect == EmbeddedError && b != nil && r.Op == DeleteObjects:
+		response = s.store.deleteObjects(env.Now(), b, r.Objects, c.drawFailingKeys())
+		return response, response.OK()
+	case effect == EmbeddedError && b != nil:
+		return internalError(), true
+	case effect == ForgottenUpload && b != nil && b.repeatResponse(r) != nil:
+		return noSuchUpload(), true
 	case b != nil && c.isInConflict(b):
 		return conflict(), false
 	}
 	response = s.store.Do(env.Now(), r)
+	if c.fault.Effect == ForgottenUpload {
+		return response, false
+	}
 	hasBody := response.Body != "" || r.Op.isListing()
 	return response, c.fault.Effect == LateWrite || response.OK() && (c.fault.Effect != TruncatedBody || hasBody)
+}
+
+// drawFailingKeys selects one key of a batch, and a quarter of the others.
+func (c *call) drawFailingKeys() func(index int) bool {
+	certain := int(c.draws.Below(uint64(max(len(c.Request.Objects), 1))))
+	return func(index int) bool { return index == certain || c.draws.Chance(sim.Million/4) }
 }
 
 // isInConflict reports whether a conditional write gets 409 because another write has overtaken it. S3 documents both 409 and 412

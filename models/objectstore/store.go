@@ -43,6 +43,8 @@ type bucket struct {
 	objects []*object // sorted by key
 	uploads []*upload // in order of creation
 	changes []change  // in order
+	// finished has the completed and aborted uploads by ID, without their data, so that a retry gets the same answer.
+	finished map[string]finishedUpload
 }
 
 type object struct {
@@ -109,6 +111,9 @@ func (s *Store) dispatch(now clock.Time, r *Request) *Response {
 	case r.Key == "" && (r.Op == PutObject || r.Op == CopyObject || r.Op == CreateMultipartUpload):
 		return fail(400, "InvalidArgument", "The key is empty.")
 	}
+	if failure := checkTags(r.Tags); failure != nil {
+		return failure
+	}
 	switch r.Op {
 	case HeadBucket:
 		return &Response{Status: 200}
@@ -123,7 +128,9 @@ func (s *Store) dispatch(now clock.Time, r *Request) *Response {
 	case DeleteObject:
 		return s.deleteObject(now, b, r.Key, r.Conditions)
 	case DeleteObjects:
-		return s.deleteObjects(now, b, r.Objects)
+		return s.deleteObjects(now, b, r.Objects, func(int) bool { return false })
+	case PutObjectTagging, DeleteObjectTagging:
+		return replaceTags(b.findObject(r.Key), r)
 	case ListObjects:
 		return s.listObjects(b.objects, r)
 	case CreateMultipartUpload:
@@ -161,7 +168,7 @@ func (s *Store) createBucket(name string) *Response {
 		return fail(400, "InvalidBucketName", "%q is not a bucket name; use 3 to 63 lowercase letters, digits, dots and hyphens.", name)
 	}
 	if s.findBucket(name) == nil {
-		s.buckets = append(s.buckets, &bucket{name: name})
+		s.buckets = append(s.buckets, &bucket{name: name, finished: map[string]finishedUpload{}})
 		slices.SortStableFunc(s.buckets, func(a, b *bucket) int { return strings.Compare(a.name, b.name) })
 	}
 	return &Response{Status: 200}
@@ -207,7 +214,8 @@ func (s *Store) commitChange(now clock.Time, b *bucket, key string, o *object) {
 		c.before = &object{Object: old.Object}
 	}
 	if o != nil {
-		o.Key, o.Size, o.Modified = key, len(o.body), now-now%clock.Time(time.Second)
+		o.Key, o.Size = key, len(o.body)
+		o.Modified -= o.Modified % clock.Time(time.Second)
 	}
 	b.objects, b.changes = replaceKey(b.objects, key, o), append(b.changes, c)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Kinds returns the faults that a client of S3 must tolerate, for Space.Faults. It leaves out those of weaker stores,
-// s3_stale_listing and s3_ignored_conditions.
+// s3_stale_listing, s3_ignored_conditions and s3_forgotten_upload, and also s3_embedded_error, which tests the decoding of responses.
 func Kinds() []nemesis.FaultKind {
 	return []nemesis.FaultKind{
 		{Kind: "s3_lost_response", Count: nemesis.Range[int]{Min: 2, Max: 6}, Share: 3 * sim.Million / 4},
@@ -47,6 +47,10 @@ type (
 	S3StaleListing parameters
 	// S3IgnoredConditions makes writes unconditional.
 	S3IgnoredConditions parameters
+	// S3EmbeddedError reports failures in the body of a 200.
+	S3EmbeddedError parameters
+	// S3ForgottenUpload rejects a repeated completion or abort.
+	S3ForgottenUpload parameters
 )
 
 func (f S3LostResponse) String() string      { return parameters(f).format("S3LostResponse") }
@@ -57,6 +61,8 @@ func (f S3HeavyTail) String() string         { return parameters(f).format("S3He
 func (f S3Outage) String() string            { return "S3Outage{response:" + f.Response + "}" }
 func (f S3StaleListing) String() string      { return parameters(f).format("S3StaleListing") }
 func (f S3IgnoredConditions) String() string { return parameters(f).format("S3IgnoredConditions") }
+func (f S3EmbeddedError) String() string     { return parameters(f).format("S3EmbeddedError") }
+func (f S3ForgottenUpload) String() string   { return parameters(f).format("S3ForgottenUpload") }
 
 func (p parameters) format(name string) string {
 	text := p.Rate.Percent()
@@ -82,6 +88,7 @@ type kind struct {
 	rate        sim.PPM
 	delay       time.Duration
 	hasResponse bool
+	ownStream   bool // as in nemesis.Kind
 }
 
 func init() {
@@ -94,16 +101,19 @@ func init() {
 	register[S3Outage](kind{name: "s3_outage", effect: objectstore.Outage, window: 5 * s, hasResponse: true})
 	register[S3StaleListing](kind{name: "s3_stale_listing", effect: objectstore.StaleListing, window: 12 * s, rate: all, delay: 5 * s})
 	register[S3IgnoredConditions](kind{name: "s3_ignored_conditions", effect: objectstore.IgnoredConditions, window: 12 * s, rate: all})
+	register[S3EmbeddedError](kind{name: "s3_embedded_error", effect: objectstore.EmbeddedError, window: 5 * s, rate: all, ownStream: true})
+	register[S3ForgottenUpload](kind{name: "s3_forgotten_upload", effect: objectstore.ForgottenUpload, window: 30 * s, rate: all, ownStream: true})
 }
 
 type fault interface {
 	nemesis.Fault
-	S3LostResponse | S3LateWrite | S3SlowDown | S3TruncatedBody | S3HeavyTail | S3Outage | S3StaleListing | S3IgnoredConditions
+	S3LostResponse | S3LateWrite | S3SlowDown | S3TruncatedBody | S3HeavyTail | S3Outage | S3StaleListing | S3IgnoredConditions |
+		S3EmbeddedError | S3ForgottenUpload
 }
 
 func register[F fault](k kind) {
 	nemesis.Register(nemesis.Kind[F]{
-		Name: k.name, Late: true, FindsNodes: true,
+		Name: k.name, Late: true, OwnStream: k.ownStream, FindsNodes: true,
 		Usual: nemesis.FaultKind{
 			Window: nemesis.Range[time.Duration]{Min: k.window / 10, Max: k.window},
 			Rate:   nemesis.Range[sim.PPM]{Min: k.rate / 5, Max: k.rate},

@@ -29,11 +29,16 @@ var operations = map[string]string{
 	"GET /bucket?location":        "GetBucketLocation",
 	"GET /bucket?versioning":      "GetBucketVersioning",
 	"GET /bucket?uploads":         "ListMultipartUploads",
+	"GET /bucket?versions":        "ListObjectVersions",
 	"POST /bucket?delete":         "DeleteObjects",
 	"GET /bucket/key":             "GetObject",
 	"HEAD /bucket/key":            "HeadObject",
 	"PUT /bucket/key":             "PutObject",
 	"DELETE /bucket/key":          "DeleteObject",
+	"GET /bucket/key?attributes":  "GetObjectAttributes",
+	"GET /bucket/key?tagging":     "GetObjectTagging",
+	"PUT /bucket/key?tagging":     "PutObjectTagging",
+	"DELETE /bucket/key?tagging":  "DeleteObjectTagging",
 	"POST /bucket/key?uploads":    "CreateMultipartUpload",
 	"PUT /bucket/key?uploadId":    "UploadPart",
 	"GET /bucket/key?uploadId":    "ListParts",
@@ -44,21 +49,37 @@ var operations = map[string]string{
 var copies = map[string]string{"PutObject": "CopyObject", "UploadPart": "UploadPartCopy"}
 
 // arguments are the query parameters that do not select an operation. Listing these, not the subresources, keeps an unknown
-// request such as PUT ?tagging from overwriting an object.
+// request such as PUT ?acl from overwriting an object.
 var arguments = strings.Fields(`prefix delimiter marker max-keys start-after continuation-token encoding-type fetch-owner partNumber
-	max-parts part-number-marker max-uploads key-marker upload-id-marker max-buckets AWSAccessKeyId Expires Signature`)
+	max-parts part-number-marker max-uploads key-marker upload-id-marker version-id-marker max-buckets AWSAccessKeyId Expires Signature`)
 
 func isArgument(name string) bool {
 	return slices.Contains(arguments, name) || strings.HasPrefix(strings.ToLower(name), "x-") || strings.HasPrefix(name, "response-")
 }
 
-// Parse finds the route. Simulated hosts have names of one label, so any labels before the last are a bucket.
-func Parse(method, host string, target *url.URL, hasCopySource bool) Route {
-	r := Route{Key: strings.TrimPrefix(target.Path, "/"), Query: target.Query()}
+// findBucket returns the labels of a host name that precede the store's own name. If that is unknown, it is taken to begin at the last
+// label "s3", or else to be the last label.
+func findBucket(host, store string) string {
 	host = strings.TrimSuffix((&url.URL{Host: host}).Hostname(), ".")
-	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(host, ".") {
-		r.Bucket = host[:strings.LastIndexByte(host, '.')]
-	} else {
+	if _, err := netip.ParseAddr(host); err == nil || host == store {
+		return ""
+	}
+	if bucket, found := strings.CutSuffix(host, "."+store); found {
+		return bucket
+	}
+	labels := strings.Split(host, ".")
+	for i, label := range slices.Backward(labels) {
+		if label == "s3" {
+			return strings.Join(labels[:i], ".")
+		}
+	}
+	return strings.Join(labels[:len(labels)-1], ".")
+}
+
+// Parse finds the route. store is the host name of the store, or empty if it is unknown.
+func Parse(method, host, store string, target *url.URL, hasCopySource bool) Route {
+	r := Route{Bucket: findBucket(host, store), Key: strings.TrimPrefix(target.Path, "/"), Query: target.Query()}
+	if r.Bucket == "" {
 		r.Bucket, r.Key, _ = strings.Cut(r.Key, "/")
 	}
 	form := method + " /"

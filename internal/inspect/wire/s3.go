@@ -17,7 +17,7 @@ func nameS3Request(head []byte) string {
 	if err != nil {
 		return ""
 	}
-	route := s3route.Parse(r.Method, r.Host, r.URL, r.Header.Get("X-Amz-Copy-Source") != "")
+	route := s3route.Parse(r.Method, r.Host, "", r.URL, r.Header.Get("X-Amz-Copy-Source") != "")
 	if !route.Known {
 		return ""
 	}

@@ -28,6 +28,7 @@ var (
 	// aliases are the operations that differ from one of the store's only in their encoding.
 	aliases = map[string]objectstore.Op{
 		"ListObjectsV2": objectstore.ListObjects, "GetBucketLocation": objectstore.HeadBucket, "GetBucketVersioning": objectstore.HeadBucket,
+		"ListObjectVersions": objectstore.ListObjects, "GetObjectAttributes": objectstore.HeadObject, "GetObjectTagging": objectstore.HeadObject,
 	}
 	storedHeaders = strings.Fields("Cache-Control Content-Disposition Content-Encoding Content-Language Content-Type Expires")
 	// unsupportedHeaders are the prefixes of headers that would change the meaning of a request, so they cannot be ignored.
@@ -57,7 +58,7 @@ func (x *exchange) decodeRequest(maxSize int) (r *objectstore.Request, failure *
 		return r, fail(400, "EntityTooLarge", "The body has %d bytes; the simulated store's limit is %d.", x.body.size, maxSize)
 	}
 	payload, failure := x.decodePayload()
-	if failure = cmp.Or(failure, x.decodeHeaders(r), x.decodeQuery(r)); failure != nil {
+	if failure = cmp.Or(x.checkExpiry(), failure, x.decodeHeaders(r), x.decodeAttributes(r), x.decodeQuery(r)); failure != nil {
 		return r, failure
 	}
 	switch r.Op {
@@ -65,7 +66,7 @@ func (x *exchange) decodeRequest(maxSize int) (r *objectstore.Request, failure *
 		r.Body = string(payload)
 	case objectstore.CopyObject, objectstore.UploadPartCopy:
 		failure = x.decodeSource(r)
-	case objectstore.DeleteObjects, objectstore.CompleteMultipartUpload:
+	case objectstore.DeleteObjects, objectstore.CompleteMultipartUpload, objectstore.PutObjectTagging:
 		failure = x.decodeDocument(r, payload)
 	}
 	return r, failure
@@ -104,7 +105,7 @@ func (x *exchange) decodeHeaders(r *objectstore.Request) *objectstore.Response {
 		switch suffix, isChecksum := strings.CutPrefix(name, checksumPrefix); {
 		case slices.ContainsFunc(unsupportedHeaders, func(prefix string) bool { return strings.HasPrefix(name, prefix) }):
 			return notImplemented(x.Op + " with " + strings.ToLower(name))
-		case strings.HasPrefix(name, "X-Amz-Meta-"), value != "" && slices.Contains(storedHeaders, name):
+		case strings.HasPrefix(name, metadataPrefix), value != "" && slices.Contains(storedHeaders, name):
 			r.Metadata = append(r.Metadata, objectstore.Header{Name: name, Value: value})
 		case !isChecksum, suffix == "Mode", suffix == "Type":
 		case suffix == "Algorithm":
@@ -168,11 +169,12 @@ func (x *exchange) decodeSource(r *objectstore.Request) *objectstore.Response {
 	r.Source = &objectstore.Source{
 		Bucket: bucket, Key: key, Conditions: x.decodeConditions("X-Amz-Copy-Source-"),
 		ReplaceMetadata: x.Header.Get("X-Amz-Metadata-Directive") == "REPLACE",
+		ReplaceTags:     x.Header.Get("X-Amz-Tagging-Directive") == "REPLACE",
 	}
 	return nil
 }
 
-// decodeDocument reads the keys of DeleteObjects, or the parts of CompleteMultipartUpload.
+// decodeDocument reads the keys of DeleteObjects, the parts of CompleteMultipartUpload, or the tags of PutObjectTagging.
 func (x *exchange) decodeDocument(r *objectstore.Request, payload []byte) *objectstore.Response {
 	var document struct {
 		Quiet  bool
@@ -180,10 +182,8 @@ func (x *exchange) decodeDocument(r *objectstore.Request, payload []byte) *objec
 			Key, ETag string
 			Version   string `xml:"VersionId"`
 		}
-		Part []struct {
-			PartNumber int
-			ETag       string
-		}
+		Part []listedPart
+		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
 	}
 	if err := xml.Unmarshal(payload, &document); err != nil {
 		return fail(400, "MalformedXML", "The body is not valid XML.")
@@ -196,7 +196,28 @@ func (x *exchange) decodeDocument(r *objectstore.Request, payload []byte) *objec
 		r.Objects = append(r.Objects, objectstore.Object{Key: o.Key, ETag: o.ETag})
 	}
 	for _, p := range document.Part {
-		r.Parts = append(r.Parts, objectstore.Part{Number: p.PartNumber, ETag: p.ETag})
+		r.Parts = append(r.Parts, objectstore.Part{Number: p.PartNumber, ETag: p.ETag, Checksum: p.findChecksum()})
+	}
+	for _, tag := range document.Tags {
+		r.Tags = append(r.Tags, objectstore.Header{Name: tag.Key, Value: tag.Value})
 	}
 	return nil
+}
+
+type listedPart struct {
+	PartNumber int
+	ETag       string
+	Others     []struct { // the element of a checksum is named after its algorithm
+		XMLName xml.Name
+		Value   string `xml:",chardata"`
+	} `xml:",any"`
+}
+
+func (p listedPart) findChecksum() objectstore.Checksum {
+	for _, e := range p.Others {
+		if algorithm, found := strings.CutPrefix(e.XMLName.Local, "Checksum"); found && e.Value != "" {
+			return objectstore.Checksum{Algorithm: algorithm, Value: e.Value}
+		}
+	}
+	return objectstore.Checksum{}
 }

@@ -81,10 +81,14 @@ func (x *exchange) encodeResult(r *objectstore.Response) markup {
 	case "GetBucketVersioning":
 		return element("VersioningConfiguration")
 	case "ListBuckets":
-		return element("ListAllMyBucketsResult", element("Buckets", each(r.Objects, func(b objectstore.Object) markup {
+		return element("ListAllMyBucketsResult", owner, element("Buckets", each(r.Objects, func(b objectstore.Object) markup {
 			return element("Bucket", text("Name", b.Key), timestamp("CreationDate", b.Modified))
 		})))
-	case "ListObjects", "ListObjectsV2":
+	case "GetObjectAttributes":
+		return x.encodeAttributes(r.Object)
+	case "GetObjectTagging":
+		return element("Tagging", element("TagSet", each(r.Tags, encodeTag)))
+	case "ListObjects", "ListObjectsV2", "ListObjectVersions":
 		return x.encodeObjects(r)
 	case "ListMultipartUploads":
 		return x.encodeUploads(r)
@@ -98,7 +102,7 @@ func (x *exchange) encodeResult(r *objectstore.Response) markup {
 	case "CreateMultipartUpload":
 		return element("InitiateMultipartUploadResult", location, text("UploadId", r.UploadID))
 	case "CompleteMultipartUpload":
-		return element("CompleteMultipartUploadResult", text("Location", "http://"+x.Host+x.URL.EscapedPath()), location, content)
+		return element("CompleteMultipartUploadResult", text("Location", x.scheme+"://"+x.Host+x.URL.EscapedPath()), location, content)
 	case "DeleteObjects":
 		return element("DeleteResult", each(r.Results, x.encodeDeletion))
 	}
@@ -138,6 +142,10 @@ func (x *exchange) encodeObjects(r *objectstore.Response) markup {
 	if q.Get("max-keys") == "0" { // which the store takes for the default
 		r = &objectstore.Response{}
 	}
+	bucket := text("Name", x.Bucket) + text("MaxKeys", cmp.Or(q.Get("max-keys"), "1000"))
+	if x.Op == "ListObjectVersions" {
+		return element("ListVersionsResult", bucket, x.encodeVersions(r))
+	}
 	position := text("Marker", x.encodeKey(q.Get("marker")))
 	if x.Op == "ListObjectsV2" {
 		position = number("KeyCount", len(r.Objects)+len(r.Prefixes)) + optionalText("StartAfter", x.encodeKey(q.Get("start-after"))) +
@@ -146,11 +154,28 @@ func (x *exchange) encodeObjects(r *objectstore.Response) markup {
 	} else if q.Get("delimiter") != "" {
 		position += optionalText("NextMarker", x.encodeKey(r.Next))
 	}
-	return element("ListBucketResult", text("Name", x.Bucket), text("MaxKeys", cmp.Or(q.Get("max-keys"), "1000")), position, x.encodePage(r),
-		each(r.Objects, func(o objectstore.Object) markup {
-			return element("Contents", text("Key", x.encodeKey(o.Key)), timestamp("LastModified", o.Modified), text("ETag", o.ETag),
-				number("Size", o.Size), text("StorageClass", "STANDARD"))
-		}))
+	return element("ListBucketResult", bucket, position, x.encodePage(r),
+		each(r.Objects, func(o objectstore.Object) markup { return element("Contents", x.encodeEntry(o)) }))
+}
+
+// encodeVersions lists a bucket without versioning, in which each object has the single version "null".
+func (x *exchange) encodeVersions(r *objectstore.Response) markup {
+	position := text("KeyMarker", x.encodeKey(x.Query.Get("key-marker"))) + text("VersionIdMarker", x.Query.Get("version-id-marker"))
+	if r.Next != "" {
+		position += text("NextKeyMarker", x.encodeKey(r.Next)) + text("NextVersionIdMarker", "null")
+	}
+	return position + x.encodePage(r) + each(r.Objects, func(o objectstore.Object) markup {
+		return element("Version", x.encodeEntry(o), text("VersionId", "null"), text("IsLatest", "true"))
+	})
+}
+
+func (x *exchange) encodeEntry(o objectstore.Object) markup {
+	entry := text("Key", x.encodeKey(o.Key)) + timestamp("LastModified", o.Modified) + text("ETag", o.ETag) +
+		number("Size", o.Size) + encodeStorageClass(o)
+	if x.Op != "ListObjectsV2" || strings.EqualFold(x.Query.Get("fetch-owner"), "true") {
+		entry += owner
+	}
+	return entry
 }
 
 func (x *exchange) encodeUploads(r *objectstore.Response) markup {

@@ -21,7 +21,7 @@ func formatTime(t clock.Time, layout string) string {
 	return epoch.Add(time.Duration(t)).Format(layout)
 }
 
-func (x *exchange) encodeResponse(now clock.Time, r *objectstore.Response) (head []byte, body string) {
+func (x *exchange) encodeResponse(now clock.Time, r *objectstore.Response, d objectstore.Delivery) (head []byte, body string) {
 	h := http.Header{"Date": {formatTime(now, http.TimeFormat)}, "X-Amz-Request-Id": {fmt.Sprintf("%016X", int64(now))}}
 	length := 0
 	switch {
@@ -46,8 +46,15 @@ func (x *exchange) encodeResponse(now clock.Time, r *objectstore.Response) (head
 	if x.Close {
 		h.Set("Connection", "close")
 	}
+	if r.OK() && x.Op == "GetObjectAttributes" {
+		h.Set("Last-Modified", formatTime(r.Modified, http.TimeFormat))
+	}
+	status := r.Status
+	if d == objectstore.ErrorInBody {
+		status = http.StatusOK
+	}
 	var out bytes.Buffer
-	fmt.Fprintf(&out, "HTTP/1.1 %d %s\r\n", r.Status, http.StatusText(r.Status))
+	fmt.Fprintf(&out, "HTTP/1.1 %d %s\r\n", status, http.StatusText(status))
 	_ = h.Write(&out) // a buffer cannot fail
 	out.WriteString("\r\n")
 	return out.Bytes(), body
@@ -60,6 +67,12 @@ func (x *exchange) describeObject(h http.Header, r *objectstore.Response) {
 	h.Set("Content-Type", "binary/octet-stream")
 	for _, m := range r.Metadata {
 		h.Set(m.Name, m.Value)
+	}
+	if r.StorageClass != "" && r.StorageClass != standardClass {
+		h.Set("X-Amz-Storage-Class", r.StorageClass)
+	}
+	if len(r.Tags) > 0 {
+		h.Set("X-Amz-Tagging-Count", strconv.Itoa(len(r.Tags)))
 	}
 	for _, name := range storedHeaders {
 		if value := x.Query.Get("response-" + strings.ToLower(name)); value != "" {
@@ -82,7 +95,5 @@ func describeChecksum(h http.Header, c objectstore.Checksum) {
 		return
 	}
 	h.Set(checksumPrefix+c.Algorithm, c.Value)
-	if h.Set(checksumPrefix+"Type", "FULL_OBJECT"); c.Composite {
-		h.Set(checksumPrefix+"Type", "COMPOSITE")
-	}
+	h.Set(checksumPrefix+"Type", nameChecksumType(c))
 }

@@ -1,14 +1,16 @@
 // Package s3 is the service that speaks S3's HTTP protocol. Semantics and faults are those of models/objectstore; this package only
-// translates. It does not verify signatures, and has no TLS.
+// translates. It does not verify signatures.
 package s3
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/contract/authority"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/nemesis/objectfaults"
@@ -29,18 +31,22 @@ func init() {
 		NewConfig: func() service.Config {
 			return &config{Port: 9000, MaxObjectBytes: objectstore.DefaultMaxObjectSize, Latency: 20 * time.Millisecond}
 		},
-		Faults: append(objectfaults.Kinds(), nemesis.FaultKind{Kind: "s3_stale_listing"}, nemesis.FaultKind{Kind: "s3_ignored_conditions"}),
+		Faults: append(objectfaults.Kinds(), nemesis.Often("s3_embedded_error", 3),
+			nemesis.FaultKind{Kind: "s3_stale_listing"}, nemesis.FaultKind{Kind: "s3_ignored_conditions"}, nemesis.FaultKind{Kind: "s3_forgotten_upload"}),
 	})
 }
 
 type config struct {
 	Buckets        []string      `yaml:"buckets" example:"logs" doc:"The buckets that exist from the start."`
 	Port           int           `yaml:"port" range:"1..65535" example:"9000" doc:"The port of the endpoint."`
+	TLS            bool          `yaml:"tls" doc:"Serve HTTPS in place of HTTP. The AWS SDK needs it for bodies that cannot seek."`
 	Latency        time.Duration `yaml:"latency" example:"20ms" doc:"The mean service time of a request."`
 	PageSize       int           `yaml:"page_size" range:"1..1000" doc:"The most entries on a page of a listing."`
 	MinPartBytes   int           `yaml:"min_part_bytes" range:"1..1073741824" doc:"The least size of all parts of an upload but the last."`
 	MaxObjectBytes int           `yaml:"max_object_bytes" range:"1..1073741824" doc:"The size beyond which an object is refused."`
 	MaxTotalMB     int           `yaml:"max_total_mb" range:"1..1048576" example:"1024" doc:"The MiB that programs may store. Default: 256."`
+
+	name string // of the service, from Open
 }
 
 // networkFaults are the general kinds that strike a store. It never crashes, and its clock is right.
@@ -56,23 +62,35 @@ func (c *config) Open(name string) (*service.Service, error) {
 	if c.Latency <= 0 || c.Latency > time.Minute {
 		return nil, service.Errorf("latency", "%v is out of range; use more than 0s and up to 1m, such as 20ms", c.Latency)
 	}
-	endpoint := fmt.Sprintf("http://%s:%d", name, c.Port)
+	c.name = name
 	used := usage{service: name, buckets: c.Buckets}
 	return &service.Service{
 		Nodes: []string{name}, Aliases: []string{"*." + name},
-		Env: map[string]string{
-			"AWS_ENDPOINT_URL": endpoint, "AWS_ENDPOINT_URL_S3": endpoint, "AWS_REGION": region, "AWS_DEFAULT_REGION": region,
-			"AWS_ACCESS_KEY_ID": "seedbed", "AWS_SECRET_ACCESS_KEY": "seedbed-secret", "AWS_EC2_METADATA_DISABLED": "true",
-		},
+		Env:      c.listVariables(),
 		Suffers:  func(kind string) bool { return slices.Contains(networkFaults, kind) },
 		Words:    &trace.Words{Says: []trace.Saying{{Match: `^Served\{(.*)\}$`, Say: "serves $1"}}},
 		Evidence: used.stateEvidence(),
 		Start: func(r *service.Run) *service.Instance {
 			c.enforceLimit(r, name)
 			used.countRequests(r)
-			return &service.Instance{Node: func(sim.NodeID) sim.Node { return c.newNode(r.Unsupported) }}
+			return &service.Instance{
+				Output: c.watchUnseekableBodies(r.Unsupported),
+				Node:   func(sim.NodeID) sim.Node { return c.newNode(r.Unsupported) },
+			}
 		},
 	}, nil
+}
+
+func (c *config) listVariables() map[string]string {
+	endpoint := fmt.Sprintf("%s://%s:%d", c.scheme(), c.name, c.Port)
+	env := map[string]string{
+		"AWS_ENDPOINT_URL": endpoint, "AWS_ENDPOINT_URL_S3": endpoint, "AWS_REGION": region, "AWS_DEFAULT_REGION": region,
+		"AWS_ACCESS_KEY_ID": "seedbed", "AWS_SECRET_ACCESS_KEY": "seedbed-secret", "AWS_EC2_METADATA_DISABLED": "true",
+	}
+	if c.TLS {
+		maps.Copy(env, authority.Env())
+	}
+	return env
 }
 
 // node embeds its store, which is how faults and the objects command find it.
@@ -93,7 +111,7 @@ func (c *config) newNode(unsupported func(request string)) *node {
 
 func (n *node) Start(env sim.Env) {
 	n.env = env
-	n.tcp = service.Listen(env, uint16(n.config.Port), func(c *service.Conn) func() { return (&session{node: n, conn: c}).readRequests })
+	n.tcp = service.Listen(env, uint16(n.config.Port), n.acceptConnection)
 }
 
 func (n *node) Receive(_ sim.Env, from sim.NodeID, msg sim.Message) { n.tcp.Receive(from, msg) }

@@ -187,8 +187,9 @@ func TestBatchDelete(t *testing.T) {
 func (r *rig) upload(bodies []string, headers ...string) (path string, parts []string) {
 	path = "/bkt/a?uploadId=" + r.expect("200", "POST /bkt/a?uploads", "", headers...).find("UploadId")
 	for i, body := range bodies {
-		etag := r.expect("200", fmt.Sprintf("PUT %s&partNumber=%d", path, i+1), body).Header.Get("ETag")
-		parts = append(parts, fmt.Sprintf("<Part><PartNumber>%d</PartNumber><ETag>%s</ETag></Part>", i+1, etag))
+		h := r.expect("200", fmt.Sprintf("PUT %s&partNumber=%d", path, i+1), body).Header
+		sum := optionalText("ChecksumCRC32", h.Get("x-amz-checksum-crc32"))
+		parts = append(parts, fmt.Sprintf("<Part><PartNumber>%d</PartNumber><ETag>%s</ETag>%s</Part>", i+1, h.Get("ETag"), sum))
 	}
 	return path, parts
 }
@@ -208,7 +209,6 @@ func TestMultipartUpload(t *testing.T) {
 	r.expect("400 InvalidPartOrder", "POST "+path, completion(parts[2], parts[0]))
 	r.expect("400 InvalidPart", "POST "+path, completion(strings.Replace(parts[0], ">1<", ">2<", 1)))
 	require.Regexp(t, `^"\w{32}-2"$`, r.expect("200", "POST "+path, completion(parts[0], parts[2])).find("ETag"))
-	r.expect("404 NoSuchUpload", "POST "+path, completion(parts[0], parts[2]))
 	require.Equal(t, "xend", r.expect("206", "GET /bkt/a", "", "Range: bytes=-4").body)
 	require.Equal(t, "end", r.expect("206", "GET /bkt/a?partNumber=2", "").body)
 }
@@ -280,11 +280,11 @@ func TestRefusalsAreNamed(t *testing.T) {
 	r := newRig(t, config{MaxObjectBytes: 4, MinPartBytes: 1})
 	r.put("a", "1234")
 	r.expect("501 NotImplemented", "DELETE /bkt/a", "", "If-None-Match: *") // refused by the store, not the decoder
-	r.expect("501 NotImplemented", "PUT /bkt/a?tagging", "")
+	r.expect("501 NotImplemented", "PUT /bkt/a?acl", "")
 	r.expect("501 NotImplemented", "PUT /bkt/a", "", "x-amz-write-offset-bytes: 4")
 	require.Contains(t, r.expect("400 EntityTooLarge", "PUT /bkt/a", "12345").find("Message"), "limit is 4")
 	require.Equal(t, []string{
-		"If-None-Match on a delete", "PUT /bucket/key?tagging", "PutObject with x-amz-write-offset-bytes",
+		"If-None-Match on a delete", "PUT /bucket/key?acl", "PutObject with x-amz-write-offset-bytes",
 		"an object beyond max_object_bytes (4)",
 	}, r.unsupported)
 	r.expect("400 EntityTooLarge", "PUT /bkt/a", strings.Repeat("x", 3<<20))

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/contract/s3route"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
@@ -41,6 +42,9 @@ type exchange struct {
 	s3route.Route
 	body  bodyReader
 	quiet bool // DeleteObjects reports only errors
+
+	scheme  string
+	arrived time.Time // when the head was complete
 }
 
 func (s *session) readRequests() {
@@ -82,8 +86,8 @@ func (s *session) readHead() error {
 	end := bytes.Index(input[:min(len(input), maxHeadSize)], []byte("\r\n\r\n"))
 	switch {
 	case bytes.HasPrefix(input, []byte(tlsHandshake)):
-		s.node.unsupported("TLS; use an http:// endpoint")
-		return errors.New("the simulated store has no TLS")
+		s.node.unsupported("TLS at a plaintext port; " + s.node.config.adviseTLS())
+		return errors.New("this port has no TLS")
 	case end < 0 && len(input) >= maxHeadSize:
 		return errors.New("the headers are too large")
 	case end < 0:
@@ -96,7 +100,9 @@ func (s *session) readHead() error {
 	s.conn.Consume(end + 4)
 	// The store enforces the exact limit. This one bounds memory, with room for chunk signatures and for documents.
 	limit := int64(s.node.config.MaxObjectBytes)*9/8 + 2<<20
-	x := &exchange{Request: r, Route: s3route.Parse(r.Method, r.Host, r.URL, r.Header.Get("X-Amz-Copy-Source") != "")}
+	x := &exchange{Request: r, Route: s3route.Parse(r.Method, r.Host, s.node.config.name, r.URL, r.Header.Get("X-Amz-Copy-Source") != "")}
+	x.scheme = s.node.config.scheme()
+	x.arrived = epoch.Add(time.Duration(s.node.env.Now()))
 	x.body = bodyReader{chunked: r.ContentLength < 0, left: max(r.ContentLength, 0), limit: limit, trailers: r.Header}
 	switch s.current = x; {
 	case !strings.EqualFold(r.Header.Get("Expect"), "100-continue"):
@@ -132,7 +138,7 @@ func (s *session) sendResponse(x *exchange, r *objectstore.Response, d objectsto
 	case objectstore.Silence:
 		s.node.resetLater(s.conn)
 	default:
-		head, body := x.encodeResponse(s.node.env.Now(), r)
+		head, body := x.encodeResponse(s.node.env.Now(), r, d)
 		if d == objectstore.Truncated {
 			body, x.Close = body[:s.node.env.Rand().IntN(len(body))], true
 		}

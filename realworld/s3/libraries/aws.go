@@ -119,6 +119,9 @@ func (s awsStore) removeAll(ctx context.Context, keys []string) error {
 	for _, key := range keys {
 		batch.Objects = append(batch.Objects, types.ObjectIdentifier{Key: &key})
 	}
-	_, err := s.DeleteObjects(ctx, &s3.DeleteObjectsInput{Bucket: new(bucket), Delete: &batch})
+	out, err := s.DeleteObjects(ctx, &s3.DeleteObjectsInput{Bucket: new(bucket), Delete: &batch})
+	if err == nil && len(out.Errors) > 0 {
+		return fmt.Errorf("delete %s: %s", *out.Errors[0].Key, *out.Errors[0].Code)
+	}
 	return err
 }
