@@ -282,7 +282,7 @@ func (r *resolver) checkVersions(g *group) error {
 	for _, n := range g.nodes {
 		for _, v := range n.versions {
 			switch _, version, _ := strings.Cut(v.Module, "@"); {
-			case v.hasCommand() && v.Module+v.Revision != "":
+			case v.isPrebuilt() && v.Module+v.Revision != "":
 				return r.ErrorAt(v.path, "a command is not built, so it has no version %s; for example: {command: ./server-v2}", v.Module+v.Revision)
 			case v.Module != "" && version == "":
 				return r.ErrorAt(v.path, "%q has no version; for example: example.com/store@v1.2.0", v.Module)

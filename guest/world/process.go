@@ -23,6 +23,9 @@ type Process struct {
 	Native *bool `yaml:"native"`
 	// Root is a directory of the host with the node's files. By default, native programs see the host's system directories.
 	Root string `yaml:"root"`
+	// Image is a container image, in place of Root: an OCI layout, an archive of "docker save" or a registry reference. It has the
+	// defaults of the variables, User and Workdir. Without a Command or a program its entrypoint runs, and arguments replace its CMD.
+	Image string `yaml:"image"`
 	// User is a name or a UID, optionally followed by ":" and a group. The default is root.
 	User string `yaml:"user"`
 	// Workdir is the working directory, which is created for User. The default is /app for a command, and otherwise /.
@@ -74,6 +77,7 @@ func processFields() []field {
 		optional("command", "A Linux program with its arguments, in place of program: from the node's PATH, or ./FILE beside this file.", commandForm()),
 		optional("native", "Builds the Go program as a Linux executable, with cgo and os/exec.", flagForm()),
 		optional("root", "A directory with the node's files. Default: the host's system directories.", textForm("./rootfs")),
+		optional("image", "A container image, in place of root: ./LAYOUT, ./ARCHIVE.tar or NAME:TAG. Its entrypoint is the default command.", textForm("./app.tar")),
 		optional("user", "The user who runs the program: NAME, UID or UID:GID. Default: root.", textForm("postgres")),
 		optional("workdir", "The working directory, which belongs to the user. Default: /app for a command, otherwise /.", textForm("/data")),
 		optional("setup", "A command, or a list of them, that fills the disk once for all seeds.", setupForm()),
@@ -115,7 +119,9 @@ func withProcess(f form) form {
 // inherit fills the empty fields, except for Command, which is inherited as a program is.
 func (p Process) inherit(outer Process) Process {
 	p.Native = cmp.Or(p.Native, outer.Native)
-	p.Root = cmp.Or(p.Root, outer.Root)
+	if p.Root+p.Image == "" {
+		p.Root, p.Image = outer.Root, outer.Image
+	}
 	p.User = cmp.Or(p.User, outer.User)
 	p.Workdir = cmp.Or(p.Workdir, outer.Workdir)
 	p.Setup = orDefault(p.Setup, outer.Setup)
@@ -130,11 +136,13 @@ func (p Process) hasCommand() bool { return len(p.Command) > 0 }
 func (p Process) isNative() bool { return p.hasCommand() || p.Native != nil && *p.Native }
 
 func (p Process) isEmpty() bool {
-	return !p.hasCommand() && p.Native == nil && p.Root+p.User+p.Workdir == "" && p.Setup == nil && p.Sidecars == nil
+	return !p.hasCommand() && p.Native == nil && p.Root+p.Image+p.User+p.Workdir == "" && p.Setup == nil && p.Sidecars == nil
 }
 
 // runsNativeCode is isNative for the whole machine.
-func (p Process) runsNativeCode() bool { return p.isNative() || len(p.Setup)+len(p.Sidecars) > 0 }
+func (p Process) runsNativeCode() bool {
+	return p.isNative() || p.Image != "" || len(p.Setup)+len(p.Sidecars) > 0
+}
 
 // programField is the name of the field that says what runs.
 func (p Process) programField() string {
@@ -144,11 +152,27 @@ func (p Process) programField() string {
 	return "program"
 }
 
-func (n Node) hasProgram() bool     { return n.Program != "" || n.hasCommand() }
-func (g Group) hasProgram() bool    { return g.Program != "" || g.hasCommand() }
-func (v Version) hasProgram() bool  { return v.Program != "" || v.hasCommand() }
-func (c Clients) hasProgram() bool  { return c.Program != "" || c.hasCommand() }
-func (l Workload) hasProgram() bool { return l.Program != "" || l.hasCommand() }
+func (n Node) hasProgram() bool     { return n.Program+n.Image != "" || n.hasCommand() }
+func (g Group) hasProgram() bool    { return g.Program+g.Image != "" || g.hasCommand() }
+func (v Version) hasProgram() bool  { return v.Program+v.Image != "" || v.hasCommand() }
+func (c Clients) hasProgram() bool  { return c.Program+c.Image != "" || c.hasCommand() }
+func (l Workload) hasProgram() bool { return l.Program+l.Image != "" || l.hasCommand() }
+
+// runsEntrypoint reports whether only the image says what a completed version runs.
+func (v Version) runsEntrypoint() bool {
+	return v.Image != "" && v.Program+v.Module == "" && !v.hasCommand()
+}
+
+// isPrebuilt reports whether a completed version runs something other than a Go program.
+func (v Version) isPrebuilt() bool { return v.hasCommand() || v.runsEntrypoint() }
+
+// pickWorkdir returns "" if the image decides.
+func (v Version) pickWorkdir(fallback string) string {
+	if v.Image != "" {
+		fallback = ""
+	}
+	return cmp.Or(v.Workdir, v.Env["PWD"], fallback)
+}
 
 // findField returns the path of a field under the first prefix that has it in the file, or else under the last.
 func (r *resolver) findField(prefixes []string, name string) (field string) {
@@ -164,6 +188,7 @@ func (r *resolver) findField(prefixes []string, name string) (field string) {
 // applyProcess completes a command with the fields of Process.
 func (r *resolver) applyProcess(cmd *cluster.Command, g *group, v Version) {
 	cmd.Root = v.Root
+	cmd.Image = v.Image
 	cmd.User = v.User
 	cmd.Workdir = v.Workdir
 	cmd.FindField = func(name string) string { return r.findField(v.prefixes, name) }
@@ -172,7 +197,12 @@ func (r *resolver) applyProcess(cmd *cluster.Command, g *group, v Version) {
 		cmd.Source = executable.Source{Command: v.Command[0], Native: true}
 		cmd.Fields.Program = cmd.FindField("command")
 		cmd.Args = slices.Concat(v.Command[1:], cmd.Args)
-		cmd.Workdir = cmp.Or(v.Workdir, v.Env["PWD"], commandWorkdir)
+		cmd.Workdir = v.pickWorkdir(commandWorkdir)
+	}
+	if v.runsEntrypoint() {
+		cmd.RunsEntrypoint = true
+		cmd.Source = executable.Source{Command: v.Image, Native: true}
+		cmd.Fields.Program = cmd.FindField("image")
 	}
 	for _, args := range v.Setup {
 		cmd.Setup = append(cmd.Setup, args)
@@ -182,7 +212,7 @@ func (r *resolver) applyProcess(cmd *cluster.Command, g *group, v Version) {
 		field := cmd.FindField("sidecars") + "." + name
 		sidecar := r.resolveCommand(g, Version{
 			Program: s.Program, Args: s.Args, Env: merged(v.Env, s.Env),
-			Process:  s.process().inherit(Process{Root: v.Root, User: v.User, Workdir: cmp.Or(cmd.Workdir, v.Env["PWD"], "/")}),
+			Process:  s.process().inherit(Process{Root: v.Root, Image: v.Image, User: v.User, Workdir: cmp.Or(cmd.Workdir, v.pickWorkdir("/"))}),
 			prefixes: slices.Concat([]string{field + "."}, v.prefixes),
 		})
 		sidecar.Fields.Program = field
@@ -266,6 +296,8 @@ func (r *resolver) checkSidecars(d declaration) error {
 
 func (r *resolver) checkProcess(d declaration) error {
 	switch {
+	case d.Image != "" && d.Root != "":
+		return r.ErrorAt(d.prefix+"image", "takes the place of root; keep one of the two")
 	case d.hasCommand() && d.program != "":
 		return r.ErrorAt(d.prefix+"command", "takes the place of program; keep one of the two")
 	case d.hasCommand() && d.Command[0] == "", !d.hasCommand() && r.Lines[d.prefix+"command"] != 0:
@@ -279,7 +311,7 @@ func (r *resolver) checkProcess(d declaration) error {
 			return err
 		}
 	}
-	return r.refuseSettings(d.prefix+"workdir", d.Workdir)
+	return cmp.Or(r.refuseSettings(d.prefix+"workdir", d.Workdir), r.refuseSettings(d.prefix+"image", d.Image))
 }
 
 // refuseSettings checks a text that is used once for all seeds.

@@ -188,7 +188,7 @@ func (r *resolver) listVersions(g *group, n Node) []Version {
 		list[i] = g.completeVersion(list[i], n)
 	}
 	latest := list[len(list)-1]
-	if r.Against == "" || g.runsLoad || latest.hasCommand() || latest.Module != "" || executable.IsCompiled(latest.Program) {
+	if r.Against == "" || g.runsLoad || latest.isPrebuilt() || latest.Module != "" || executable.IsCompiled(latest.Program) {
 		return list
 	}
 	latest.Revision = ""
@@ -200,7 +200,7 @@ func (r *resolver) listVersions(g *group, n Node) []Version {
 // completeVersion applies the defaults of the group, and the overrides of a node.
 func (g *group) completeVersion(v Version, n Node) Version {
 	command := v.Command
-	if !v.hasProgram() {
+	if v.Program == "" && !v.hasCommand() && n.Image == "" { // a later image runs the same command, but a node's has its own
 		v.Program, command = g.Program, g.Command
 	}
 	v.Process = n.inherit(v.inherit(g.Process))
@@ -365,7 +365,7 @@ func (g *group) hasMixedPrograms() bool {
 // runsWebAssembly reports whether some version of some node is not native.
 func (g *group) runsWebAssembly() bool {
 	return slices.ContainsFunc(g.nodes, func(n node) bool {
-		return slices.ContainsFunc(n.versions, func(v Version) bool { return !v.isNative() })
+		return slices.ContainsFunc(n.versions, func(v Version) bool { return !v.isNative() && !v.runsEntrypoint() })
 	})
 }
 
@@ -387,7 +387,7 @@ func (r *resolver) describe() string {
 		if g.hasCommand() {
 			program = g.Command[0]
 		}
-		return fmt.Sprintf("%d nodes of %s", len(g.Nodes), cmp.Or(program, g.Name, "several versions"))
+		return fmt.Sprintf("%d nodes of %s", len(g.Nodes), cmp.Or(program, g.Image, g.Name, "several versions"))
 	})
 	parts = append(parts, collect.Map(r.Services, func(s Service) string { return s.Name })...)
 	return strings.Join(parts, ", ")

@@ -81,7 +81,7 @@ func (r *resolver) listTemplates() (list []template) {
 			addCommand(d.prefix+"sidecars."+name, s.Args, s.Env)
 		}
 	}
-	if r.Workload.hasCommand() {
+	if r.Workload.hasProgram() && r.Workload.Program == "" {
 		addCommand("workload", r.Workload.Args, r.Workload.Env)
 	}
 	addCommand("clients", r.Clients.Args, r.Clients.Env)

@@ -108,34 +108,35 @@ const deterministic = engine + models + kernel + "nemesis/... checkers/... inter
 
 // moduleUsers has the packages that may import each third-party module. The rules above limit who links those in turn.
 var moduleUsers = map[packageSet]packageSet{
-	"pgregory.net/rapid":                     "nemesis simtest",
-	"github.com/anishathalye/porcupine":      "checkers/...",
-	"github.com/klauspost/compress/...":      "trace campaign/... internal/services/kafka/...",
-	"golang.org/x/net/...":                   "internal/inspect/wire/...",
-	"olympos.io/encoding/edn":                "histories/...",
-	"github.com/go-json-experiment/json/...": "histories/...",
-	"gonum.org/v1/plot/...":                  "harness/measure/...",
-	"github.com/tetratelabs/wazero/...":      "guest guest/internal/wasm",
-	"golang.org/x/sys/...":                   backEnds + "guest guest/build",
-	"golang.org/x/arch/...":                  backEnds,
-	"github.com/ianlancetaylor/demangle":     "guest/internal/native/backtrace",
-	"go.yaml.in/yaml/v3":                     "guest/world/... tools/...",
-	"github.com/twmb/franz-go/...":           "internal/services/kafka/...",
-	"github.com/pierrec/lz4/v4":              "internal/services/kafka/...",
-	"golang.org/x/tools/...":                 "simtest/internal/lint internal/mutants",
-	"github.com/spf13/cobra":                 frontEnds + "-simtest/...",
-	"github.com/spf13/pflag":                 frontEnds + "-simtest/... harness/measure scenarios/*/studies scenarios/internal/measured",
-	"github.com/schollz/progressbar/v3":      "cli/...",
-	"github.com/nats-io/...":                 "campaign/...",
-	"github.com/jackc/pgx/...":               "campaign/...",
-	"github.com/ncruces/go-sqlite3/...":      "campaign/...",
-	"github.com/VictoriaMetrics/metrics":     "campaign/...",
+	"pgregory.net/rapid":                         "nemesis simtest",
+	"github.com/anishathalye/porcupine":          "checkers/...",
+	"github.com/klauspost/compress/...":          "trace campaign/... guest/world/internal/ociimage internal/services/kafka/...",
+	"golang.org/x/net/...":                       "internal/inspect/wire/...",
+	"olympos.io/encoding/edn":                    "histories/...",
+	"github.com/go-json-experiment/json/...":     "histories/...",
+	"gonum.org/v1/plot/...":                      "harness/measure/...",
+	"github.com/tetratelabs/wazero/...":          "guest guest/internal/wasm",
+	"golang.org/x/sys/...":                       backEnds + "guest guest/build",
+	"golang.org/x/arch/...":                      backEnds,
+	"github.com/ianlancetaylor/demangle":         "guest/internal/native/backtrace",
+	"go.yaml.in/yaml/v3":                         "guest/world/... tools/...",
+	"github.com/twmb/franz-go/...":               "internal/services/kafka/...",
+	"github.com/google/go-containerregistry/...": "guest/world/internal/ociimage",
+	"github.com/pierrec/lz4/v4":                  "internal/services/kafka/...",
+	"golang.org/x/tools/...":                     "simtest/internal/lint internal/mutants",
+	"github.com/spf13/cobra":                     frontEnds + "-simtest/...",
+	"github.com/spf13/pflag":                     frontEnds + "-simtest/... harness/measure scenarios/*/studies scenarios/internal/measured",
+	"github.com/schollz/progressbar/v3":          "cli/...",
+	"github.com/nats-io/...":                     "campaign/...",
+	"github.com/jackc/pgx/...":                   "campaign/...",
+	"github.com/ncruces/go-sqlite3/...":          "campaign/...",
+	"github.com/VictoriaMetrics/metrics":         "campaign/...",
 }
 
 // Any test may import testModules, and any package of ours but cli, which is slow to link.
 const (
 	testModules packageSet = "github.com/stretchr/testify/... pgregory.net/rapid github.com/cockroachdb/datadriven " +
 		"github.com/rogpeppe/go-internal/... golang.org/x/tools/... olympos.io/encoding/edn github.com/chromedp/... " +
-		"google.golang.org/protobuf/... github.com/google/jsonschema-go/..."
+		"github.com/google/go-containerregistry/... google.golang.org/protobuf/... github.com/google/jsonschema-go/..."
 	testsOfCLI packageSet = "cli/... internal/commands internal/compat"
 )

@@ -76,7 +76,7 @@ func (r *Report) formatVersions() string {
 		fmt.Fprintf(table, "%s\t%s\n", r.Build.Module, r.Build.Revision)
 	}
 	for _, p := range r.Programs {
-		fmt.Fprintf(table, "%s\t%s\n", p.Package, p.Go)
+		fmt.Fprintf(table, "%s\t%s\n", cmp.Or(p.Image, p.Package), cmp.Or(p.Digest, p.Go))
 		for _, m := range p.Modules {
 			fmt.Fprintf(table, "  %s\t%s\n", m.Path, strings.TrimSpace(m.Replaced+" "+cmp.Or(m.Version, "(local)")))
 		}

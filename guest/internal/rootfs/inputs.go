@@ -63,7 +63,11 @@ func formatAttributes(file vfs.LowerFile) string {
 		return ""
 	}
 	info := file.Info()
-	return fmt.Sprintf("%o %d %d %s", info.Mode, info.Size, info.Modified, info.Target)
+	attributes := fmt.Sprintf("%o %d %d %s", info.Mode, info.Size, info.Modified, info.Target)
+	if info.HasOwner {
+		return fmt.Sprintf("%d:%d %s", info.UID, info.GID, attributes)
+	}
+	return attributes
 }
 
 // Matches reports whether a machine would learn the same from r.

@@ -2,7 +2,7 @@
 //
 // Files are read on demand and then cached, so that all runs see one version. Symbolic links are passed on as text, and resolve
 // inside the node. Devices, FIFOs and sockets are left out. Every file belongs to root, and only regular files keep their
-// modification time, by which Python validates its bytecode.
+// modification time, by which Python validates its bytecode. An indexed directory, such as a container image, keeps all attributes.
 package rootfs
 
 import (
@@ -22,7 +22,7 @@ type Root struct {
 	sources []*source // of all host files in the tree
 }
 
-// Directory returns a root with all files in a directory of the host.
+// Directory returns a root with all files in a directory of the host, or with those of its index: see [WriteIndex].
 func Directory(hostPath string) (*Root, error) {
 	top, err := new(source).openTop(hostPath)
 	if err != nil {
@@ -31,7 +31,11 @@ func Directory(hostPath string) (*Root, error) {
 	if !top.stat.IsDir() {
 		return nil, fmt.Errorf("%s is not a directory", hostPath)
 	}
-	return &Root{top: top, sources: []*source{top.source}}, nil
+	tree, err := applyIndex(top)
+	if err != nil {
+		return nil, err
+	}
+	return &Root{top: tree, sources: []*source{top.source}}, nil
 }
 
 // With returns a root that also shows a file or directory of the host, in place of whatever r has at nodePath. All users may read
@@ -82,12 +86,22 @@ func (r *Root) Digest(nodePath string) (string, error) {
 	switch file := r.find(names).(type) {
 	case textFile:
 		return computeDigest(strings.NewReader(string(file)))
+	case *indexedFile:
+		if file.content != nil {
+			return file.content.digest()
+		}
 	case *hostFile:
 		if file.stat.Mode().IsRegular() {
 			return file.digest()
 		}
 	}
 	return "", fmt.Errorf("%s: %w", nodePath, fs.ErrNotExist)
+}
+
+// Has reports whether there is a file at a path of the node.
+func (r *Root) Has(nodePath string) bool {
+	names, err := r.resolve(nodePath)
+	return err == nil && r.find(names) != nil
 }
 
 // List returns the names in a directory of the node, in ascending order. The caller must not change them.

@@ -14,7 +14,7 @@ type Layer interface {
 	Top() LowerFile
 }
 
-// LowerFile is a regular file, directory or symbolic link of a Layer. It belongs to root.
+// LowerFile is a regular file, directory or symbolic link of a Layer.
 type LowerFile interface {
 	Info() LowerInfo
 	// Child returns the file that a directory has under a name, or nil.
@@ -32,6 +32,10 @@ type LowerInfo struct {
 	Modified int64  // nanoseconds since 1970; 0 stands for Config.ProvidedAt
 	Target   string // of a symbolic link
 	HostPath string // empty if no file of the host has the content
+
+	// HasOwner says that UID and GID are final. Otherwise they are 0, and GiveProvidedFiles applies.
+	HasOwner bool
+	UID, GID uint32
 }
 
 // lowerState ties a node to the file that the layer has at its path. A directory keeps it, and another file until it is changed.
@@ -75,6 +79,7 @@ func (n *Node) revealChild(name string) *Node {
 	info := lower.Info()
 	child := n.provide(name, pathNumber(childPath), info.Mode, info.Target)
 	child.Modified = cmp.Or(info.Modified, child.Modified)
+	child.UID, child.GID = info.UID, info.GID
 	child.lower = &lowerState{LowerFile: lower}
 	child.GiveProvidedFiles(n.lower.uid, n.lower.gid)
 	return child

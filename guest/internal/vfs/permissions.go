@@ -74,7 +74,8 @@ func (p Place) mayMoveTo(dir *Node) bool {
 // GiveProvidedFiles makes a user the owner of the files at and below n that the host provides for root. It does not touch the disk,
 // so each boot must repeat it.
 func (n *Node) GiveProvidedFiles(uid, gid uint32) {
-	if n.IsProvided() && n.UID == 0 {
+	hasOwner := n.lower != nil && n.lower.Info().HasOwner
+	if n.IsProvided() && n.UID == 0 && !hasOwner {
 		n.UID, n.GID = uid, gid
 	}
 	if n.lower != nil && n.lower.uid == 0 {

@@ -87,6 +87,9 @@ func (r report) writeTable(w io.Writer) error {
 	t.Add("size", formatSize(r.Bytes)+", limit "+formatSize(r.LimitBytes))
 	t.Add("programs", fmt.Sprintf("%d, %s", r.Programs, formatSize(r.ProgramBytes)))
 	t.Add("machine code", formatSize(r.MachineCodeBytes))
+	if r.Images > 0 {
+		t.Add("images", fmt.Sprintf("%d, %s", r.Images, formatSize(r.ImageBytes)))
+	}
 	return t.Write(w)
 }
 

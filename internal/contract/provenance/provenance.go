@@ -3,16 +3,19 @@ package provenance
 
 import "slices"
 
-// Program is a main package, with the modules that it was built from.
+// Program is a main package, with the modules that it was built from, or else a container image.
 type Program struct {
 	Package string   `json:"package"`
 	Go      string   `json:"go"` // the release that compiled it
 	Modules []Module `json:"modules"`
+
+	Image  string `json:"image,omitempty"`  // as the spec names it
+	Digest string `json:"digest,omitempty"` // of the image in its registry; the ID of a local one
 }
 
 // Equal reports whether two programs were built from the same versions.
 func (p Program) Equal(q Program) bool {
-	return p.Package == q.Package && p.Go == q.Go && slices.Equal(p.Modules, q.Modules)
+	return p.Package == q.Package && p.Go == q.Go && p.Digest == q.Digest && slices.Equal(p.Modules, q.Modules)
 }
 
 // Module is a module that provides packages to a program.

@@ -40,11 +40,13 @@ const (
 	Sources     Area = "build/sources"    // other versions of the user's programs
 	MachineCode Area = "machine"          // programs compiled for this CPU
 	Disks       Area = "disks"            // the results of setup commands
+	Images      Area = "images/unpacked"  // container images, by their ID
+	ImageNames  Area = "images/names"     // the images that registry references resolved to
 
 	oldToolchains Area = "build/releases" // written by earlier versions, and only ever evicted
 )
 
-var areas = []Area{Programs, Records, Overlays, Workspaces, Toolchains, Sources, MachineCode, Disks, oldToolchains}
+var areas = []Area{Programs, Records, Overlays, Workspaces, Toolchains, Sources, MachineCode, Disks, Images, ImageNames, oldToolchains}
 
 // entryName matches what this and earlier versions create. Nothing else is removed, because SEEDBED_CACHE may name a
 // directory that also holds the user's files.
@@ -130,6 +132,8 @@ type Report struct {
 	Programs         int    `json:"programs"`
 	ProgramBytes     int64  `json:"program_bytes"`
 	MachineCodeBytes int64  `json:"machine_code_bytes"`
+	Images           int    `json:"images,omitempty"`
+	ImageBytes       int64  `json:"image_bytes,omitempty"`
 	RemovedBytes     int64  `json:"removed_bytes"`
 }
 
@@ -140,6 +144,11 @@ func (c Cache) summarize(entries, removed []usage) Report {
 		case Programs:
 			r.Programs++
 			r.ProgramBytes += e.bytes
+		case Images:
+			if e.bytes > 0 { // a refused image leaves an empty entry
+				r.Images++
+			}
+			r.ImageBytes += e.bytes
 		case MachineCode:
 			r.MachineCodeBytes += e.bytes
 		}

@@ -24,6 +24,10 @@ type Command struct {
 	Root, User, Workdir string     // as in the spec; each may be empty
 	Setup               [][]string // counts only for the first version of a node
 	Sidecars            []Sidecar
+	// Image names a container image, which sets Root and has the defaults of User, Workdir and Env.
+	Image string
+	// RunsEntrypoint has the image replace Source.Command. Args, if there are any, then replace its CMD.
+	RunsEntrypoint bool
 	// FindField returns the path of one of those fields, which may be inherited.
 	FindField func(name string) string
 	// Verify, if set, refuses a program that cannot play its part.
@@ -33,6 +37,8 @@ type Command struct {
 	program *program
 	root    *guest.Root      // nil for a WebAssembly program that needs none
 	image   *guest.DiskImage // nil without a setup
+
+	container *container // nil without an Image
 }
 
 // IsNative reports whether the program is no WebAssembly.
@@ -112,7 +118,7 @@ func (c *Cluster) expandLaunch(l launch) (args, env []string) {
 }
 
 // ExpandCommand returns a command's argv and environment, with their placeholders filled in by expand. The command's variables
-// override those of services, and an earlier service's those of a later one.
+// override those of services, and an earlier service's those of a later one. Those of an image rank lowest.
 func (c *Cluster) ExpandCommand(cmd *Command, expand func(text string) string) (args, env []string) {
 	variables := map[string]string{}
 	for _, s := range slices.Backward(c.Services) {
@@ -122,10 +128,19 @@ func (c *Cluster) ExpandCommand(cmd *Command, expand func(text string) string) (
 	if cmd.Workdir != "" {
 		variables["PWD"] = cmd.Workdir
 	}
-	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		env = append(env, name+"="+expand(variables[name]))
+	args = []string{cmd.Source.Name()}
+	expanded := map[string]string{}
+	if cmd.container != nil {
+		args = append(args, cmd.container.args...)
+		maps.Copy(expanded, cmd.container.Env)
 	}
-	return append([]string{cmd.Source.Name()}, collect.Map(cmd.Args, expand)...), env
+	for name, value := range variables {
+		expanded[name] = expand(value)
+	}
+	for _, name := range slices.Sorted(maps.Keys(expanded)) {
+		env = append(env, name+"="+expanded[name])
+	}
+	return append(args, collect.Map(cmd.Args, expand)...), env
 }
 
 // Scope returns the placeholders of a founder, with a plan's settings, or with the defaults if these are nil.

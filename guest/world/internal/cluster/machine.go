@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,6 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/internal/provision"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
-	"github.com/seedbed-sim/seedbed/internal/host/namedfiles"
 )
 
 // installer opens the programs of a cluster, gives them their files, and checks that they can start.
@@ -70,7 +68,7 @@ func (in *installer) installCommand(ctx context.Context, m *machine, cmd *Comman
 	}
 	setup := collect.Map(cmd.Setup, func(args []string) []string { return collect.Map(args, m.expand) })
 	for _, args := range setup {
-		maps.Copy(mounts, namedfiles.Find(args, in.builder.Dir, cmp.Or(cmd.Workdir, cmd.Env["PWD"])))
+		maps.Copy(mounts, in.findNamedFiles(cmd, args))
 	}
 	if cmd.IsNative() || cmd.Root+cmd.User != "" || len(mounts)+len(setup)+len(cmd.Sidecars) > 0 {
 		root, err := in.builder.OpenRoot(cmd.Root, mounts)
@@ -138,6 +136,9 @@ func (in *installer) runSetup(m *machine, cmd *Command, setup [][]string, mounts
 func (in *installer) openProgram(ctx context.Context, m *machine, cmd *Command, mounts map[string]string) error {
 	cmd.Source.Command = m.expand(cmd.Source.Command)
 	cmd.Workdir = m.expand(cmd.Workdir)
+	if err := in.applyImage(ctx, m, cmd); err != nil {
+		return err
+	}
 	if in.opened[cmd.Source] == nil {
 		opened, err := in.builder.Open(ctx, cmd.Source, cmd.Fields)
 		if err != nil {
@@ -149,7 +150,7 @@ func (in *installer) openProgram(ctx context.Context, m *machine, cmd *Command, 
 	maps.Copy(mounts, cmd.program.Mounts)
 	if cmd.Source.Command != "" {
 		args, _ := in.ExpandCommand(cmd, m.expand)
-		maps.Copy(mounts, namedfiles.Find(args, in.builder.Dir, cmd.Workdir))
+		maps.Copy(mounts, in.findNamedFiles(cmd, cmd.listWrittenArgs(args)))
 	}
 	return nil
 }
@@ -188,12 +189,15 @@ func (in *installer) checkCommand(m *machine, cmd *Command) error {
 // explainRefusal places the failure of the executable of this name in the spec, and adds what only the host can tell.
 func (in *installer) explainRefusal(cmd *Command, field, name string, err error) error {
 	if _, unknown := errors.AsType[*provision.UserError](err); unknown {
+		if cmd.container != nil && cmd.User == cmd.container.User {
+			return in.ErrorAt(cmd.FindField("image"), "its USER: %v", err)
+		}
 		return in.ErrorAt(cmd.FindField("user"), "%v", err)
 	}
 	if errors.Is(err, provision.ErrWorkdir) {
 		return in.ErrorAt(cmd.FindField("workdir"), "%v", err)
 	}
-	if _, refused := errors.AsType[*provision.ExecError](err); !refused || name == "" {
+	if _, refused := errors.AsType[*provision.ExecError](err); !refused || name == "" || cmd.RunsEntrypoint {
 		return in.ErrorAt(field, "%v", err)
 	}
 	hostPath := in.builder.HostPath(name)

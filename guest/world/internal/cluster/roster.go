@@ -86,6 +86,10 @@ func (c *Cluster) newRoster(r *harness.Run) *roster {
 			ro.operate(f, on, id)
 		case instanceQuery:
 			resolveInstance(r, f, id)
+		case stopSignalQuery:
+			if c.groupOf(id) != nil {
+				*f.signal = ro.node(id).stopSignal()
+			}
 		}
 	}
 	return ro
@@ -140,7 +144,6 @@ const terminationGrace = 5 * time.Second
 
 // terminate ends a node's current program, if that is still wanted once the node can be reached.
 func (ro *roster) terminate(n *nodeState, wanted func() bool) {
-	const sigkill, sigterm = 9, 15
 	world, starts := ro.run.World, n.starts
 	send := func(signal int, then func()) {
 		runOnNode(world, n.ID, func(env sim.Env) {
@@ -150,7 +153,7 @@ func (ro *roster) terminate(n *nodeState, wanted func() bool) {
 			}
 		})
 	}
-	send(sigterm, func() {
+	send(n.stopSignal(), func() {
 		world.At(world.Now().Add(terminationGrace), func() { send(sigkill, func() {}) })
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/internal/native"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/checkout"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/ociimage"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
 	"github.com/seedbed-sim/seedbed/internal/contract/provenance"
 	"github.com/seedbed-sim/seedbed/internal/host/cache"
@@ -32,6 +33,7 @@ type Source struct {
 	Tags, Ldflags string
 	Native        bool   // it is no WebAssembly
 	Command       string // an executable on the node, in place of Program
+	ImageID       string // of the container image that has Command, if any
 
 	// At most one of these takes the place of the working tree.
 	Release  string // MODULE@VERSION, of a dependency or of a published main package
@@ -64,7 +66,7 @@ type Program struct {
 	Assertions, Tripwires []build.Assertion // known only if it was built from source
 	Field                 string            // of the spec that names it first
 	SDKs                  int               // see assertions.CountSDKs; the cluster sets it
-	Checksum              uint32            // of its file, or of the name of a command
+	Checksum              uint32            // of its file, or of the name and image of a command
 	Mounts                map[string]string // the host's files that its node needs, by their path there
 }
 
@@ -83,6 +85,7 @@ type Builder struct {
 	opened    map[programKey]*Program // nodes, workload and clients are often one program
 	installed map[string]string       // the packages of native programs, by their path on nodes
 	roots     map[string]*guest.Root
+	images    map[string]*ociimage.Image
 }
 
 // programKey has the build options that distinguish the programs of a spec.
@@ -96,6 +99,7 @@ func NewBuilder(origin yamlform.Origin, dir string, progress io.Writer) *Builder
 	b := &Builder{Origin: origin, Dir: dir, Progress: progress, Digest: sha256.New(), opened: map[programKey]*Program{}}
 	b.installed = map[string]string{}
 	b.roots = map[string]*guest.Root{}
+	b.images = map[string]*ociimage.Image{}
 	_, _ = b.digestFile(origin.File) // a spec without a file is part of the binary
 	return b
 }
@@ -104,7 +108,11 @@ func NewBuilder(origin yamlform.Origin, dir string, progress io.Writer) *Builder
 func (b *Builder) Open(ctx context.Context, s Source, at Fields) (*Program, error) {
 	switch {
 	case s.Command != "":
-		return b.openCommand(s.Command, at.Program)
+		p, err := b.openCommand(s.Command, at.Program)
+		if err == nil {
+			p.Checksum = crc32.Update(p.Checksum, crc32.IEEETable, []byte(s.ImageID))
+		}
+		return p, err
 	case s.Native && IsCompiled(s.Program):
 		return nil, b.ErrorAt(at.Program, "%s is WebAssembly; name a main package, or set native: false", s.Program)
 	case s.Native:

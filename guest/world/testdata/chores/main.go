@@ -68,6 +68,10 @@ func perform(chore, value string) {
 		stop := make(chan os.Signal, 1)
 		signal.Notify(stop, syscall.SIGTERM)
 		<-stop
+	case "await":
+		stop := make(chan os.Signal, 1)
+		signal.Notify(stop, syscall.SIGTERM, syscall.SIGINT)
+		fmt.Println(<-stop)
 	case "panic":
 		panic(value)
 	default:
