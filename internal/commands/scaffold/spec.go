@@ -30,6 +30,7 @@ type program struct {
 
 	Routes     []string
 	Operations []string // lines of clients.operations
+	Services   []string // lines of services
 
 	IsMaelstrom bool
 	Workload    string
@@ -64,6 +65,7 @@ func (m *module) analyzeProgram(main goPackage) (*program, error) {
 		return nil, err
 	}
 	p := &program{importPath: main.ImportPath, takesOperands: s.mainWords["NArg"]}
+	p.Services = s.describeServices(main.Deps)
 	p.IsMaelstrom = s.words[`"init_ok"`] || slices.Contains(main.Deps, "github.com/jepsen-io/maelstrom/demo/go")
 	for _, call := range s.calls {
 		if name, _, ok := splitFlagCall(call); ok && !slices.Contains(p.Flags, "--"+name) {
