@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"syscall"
+
+	"github.com/seedbed-sim/seedbed/guest/internal/jit"
 )
 
 // engine executes a program's WebAssembly. A run is the same on every engine.
@@ -22,6 +24,8 @@ type executor interface {
 	Grow(pages uint32) (previous uint32, ok bool)
 	// findInterrupted returns the function whose host call ended run with err, or -1.
 	findInterrupted(err error) int
+	// findTrap reports whether run has ended with a trap, and in which function; that is -1 if it is unknown.
+	findTrap(err error) (trap jit.Trap, function int, ok bool)
 	close()
 }
 

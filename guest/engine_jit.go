@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,5 +80,13 @@ func (x *jitExecutor) Grow(pages uint32) (previous uint32, ok bool) {
 }
 
 func (x *jitExecutor) findInterrupted(error) int { return int(x.machine.Word(jit.Caller).Get()) }
+
+func (x *jitExecutor) findTrap(err error) (jit.Trap, int, bool) {
+	trap, ok := errors.AsType[jit.Trap](err)
+	if !ok {
+		return 0, 0, false
+	}
+	return trap, x.machine.FindTrapped(), true
+}
 
 func (x *jitExecutor) close() { x.machine.Close() }

@@ -34,6 +34,9 @@ func runOnce(p *Program, args ...string) (o outcome) {
 	if slices.Contains(args, "spin") {
 		options.Busy = 10
 	}
+	if args[0] == "traps" {
+		options.Memory = 32 << 20
+	}
 	w.Add(p.Nodes(options))
 	w.Watch(func(s *sim.Step) {
 		if end, ok := s.Payload.(Ended); ok {

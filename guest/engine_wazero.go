@@ -13,6 +13,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/jit"
 	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
 )
 
@@ -94,13 +95,27 @@ func (x wazeroExecutor) run(g *process, function string) error {
 func (x wazeroExecutor) Grow(pages uint32) (uint32, bool) { return x.module.Memory().Grow(pages) }
 
 func (x wazeroExecutor) findInterrupted(err error) int {
-	const caller = 2 // after a title, and the call itself
+	return x.findFrame(err, 1) // the innermost frame is the host's function
+}
+
+// findTrap compares messages, because wazero does not export its errors.
+func (x wazeroExecutor) findTrap(err error) (jit.Trap, int, bool) {
+	for trap := range jit.Traps {
+		if err != nil && firstLine(err.Error()) == trap.Error() {
+			return trap, x.findFrame(err, 0), true
+		}
+	}
+	return 0, 0, false
+}
+
+// findFrame returns the function at a depth of the error's stack trace, or -1.
+func (x wazeroExecutor) findFrame(err error, depth int) int {
 	_, trace, _ := strings.Cut(err.Error(), "wasm stack trace:")
-	lines := strings.Split(trace, "\n")
-	if len(lines) <= caller {
+	lines := strings.Split(trace, "\n")[1:]
+	if len(lines) <= depth {
 		return -1
 	}
-	name, _, _ := strings.Cut(strings.TrimSpace(lines[caller]), "(")
+	name, _, _ := strings.Cut(strings.TrimSpace(lines[depth]), "(")
 	return slices.Index(x.image.functionNames(), strings.TrimPrefix(name, "."))
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/jit"
 	"github.com/seedbed-sim/seedbed/internal/host/shortage"
 )
 
@@ -14,19 +15,20 @@ const pageSize = 1 << 16
 // memory is what one process after the other has for its own: address space for all that it may ever use, so that it stays where it is
 // when it grows. The system gives pages when they are first touched, which costs more than copying them does, so memory is used again.
 type memory struct {
-	all   []byte
-	used  int // bytes that may be other than zero
-	first int // bytes that its process begins with
+	mapped []byte // all, and then the guard region
+	all    []byte
+	used   int // bytes that may be other than zero
+	first  int // bytes that its process begins with
 
 	process *process // nil until it has begun
 }
 
 func newMemory() (memory, error) {
-	all, err := reserve(MostMemory)
+	mapped, err := reserveGuarded(MostMemory, jit.ChooseGuardSize(MostMemory))
 	if err != nil {
 		return memory{}, describeFailedMapping("memory", err)
 	}
-	return memory{all: all}, nil
+	return memory{mapped: mapped, all: mapped[:MostMemory:MostMemory]}, nil
 }
 
 // describeFailedMapping blames the host, whatever the errno: no program has a say in these mappings.
@@ -79,7 +81,7 @@ func (m *memory) Reallocate(size uint64) []byte {
 // Free implements experimental.LinearMemory.
 func (m *memory) Free() {
 	if m.all != nil {
-		release(m.all)
-		m.all = nil
+		release(m.mapped)
+		m.mapped, m.all = nil, nil
 	}
 }

@@ -10,6 +10,8 @@ import (
 // reserve leaves it to Go to take only what is touched.
 func reserve(size int) ([]byte, error) { return make([]byte, size), nil }
 
+func reserveGuarded(size, _ int) ([]byte, error) { return reserve(size) }
+
 func release([]byte) {}
 
 func discardPages([]byte) {}

@@ -20,6 +20,19 @@ func reserve(size int) ([]byte, error) {
 	return unix.Mmap(-1, 0, size, own, private|unix.MAP_ANON)
 }
 
+// reserveGuarded is reserve with guard inaccessible bytes after size. The result includes them.
+func reserveGuarded(size, guard int) ([]byte, error) {
+	mapped, err := unix.Mmap(-1, 0, size+guard, unix.PROT_NONE, private|unix.MAP_ANON)
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Mprotect(mapped[:size], own); err != nil {
+		release(mapped)
+		return nil, err
+	}
+	return mapped, nil
+}
+
 func release(all []byte) { _ = unix.Munmap(all) }
 
 // discardPages returns the whole pages within part to the system. Their content is undefined afterwards.

@@ -27,6 +27,8 @@ type process struct {
 	clockOffset time.Duration // from the kernel's monotonic clock to the runtime's
 	earlySeed   uint64        // of its randomness while a snapshot is made
 
+	trapPC uint64 // see unwind.Process
+
 	exited  bool // its memory may belong to another process
 	starved bool // more memory was asked for than there is
 }
@@ -65,7 +67,11 @@ func (g *process) runProgram(m *kernel.Machine, name string, start int, console 
 	g.maybeEnd()
 	g.reportAssertOpens()
 	g.output.flush()
-	return g.describeExit(err)
+	end := g.describeExit(err)
+	if g.locateTrap(err) {
+		g.printTraceback(firstLine(err.Error()))
+	}
+	return end
 }
 
 func (g *process) releaseInstance() {
@@ -99,7 +105,7 @@ func (g *process) describeExit(err error) ending {
 		return g.describeStatus(exit)
 	case g.starved:
 		why := fmt.Sprintf("it asked for more than %d MiB of memory", g.memoryLimit()>>20)
-		return ending{Ended{Code: 2, Why: why, Exhausted: "memory"}, memorySymptom}
+		return ending{Ended{Code: 2, Why: g.describeStackOverflow() + why, Exhausted: "memory"}, memorySymptom}
 	}
 	return ending{Ended: Ended{Code: 2, Why: cmp.Or(g.why, firstLine(fmt.Sprint(err)))}} // Go aborts after it has printed why
 }

@@ -80,6 +80,9 @@ func (p *Program) takeSnapshot(s *snapshot, o *Options, env []string, seed strin
 	defer g.releaseInstance()
 	if err := g.runUpToJoin(); err != nil {
 		end := g.describeExit(err)
+		if g.locateTrap(err) { // there is no output yet, to which a traceback could go
+			end.Why += ", in " + g.suspend().TrapStack().String()
+		}
 		s.end = &end
 		return
 	}

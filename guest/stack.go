@@ -2,9 +2,11 @@ package guest
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/jit"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
@@ -25,6 +27,7 @@ func (n *node) Suspend() (*unwind.Process, error) {
 
 func (g *process) suspend() *unwind.Process {
 	p := &unwind.Process{Table: g.program.image.symbols, Memory: g.memory, SP: uint64(uint32(g.instance.globals[stackGlobal].Get()))}
+	p.TrapPC = g.trapPC
 	if g.kernel != nil {
 		p.Running, p.Describe = uint64(g.memory.read32(g.memory.read32(g.shared+runningOffset))), g.kernel.DescribeDescriptor
 	}
@@ -68,6 +71,67 @@ func (g *process) describeEndless(err error) string {
 		stack = slices.Concat(stack[max(first-1, 0):first], stack.Own())
 	}
 	return stack[:min(len(stack), mostFrames)].String()
+}
+
+// locateTrap sets trapPC if err is a trap of which the runtime has printed nothing. The position is only that of the function,
+// since wazero knows no more, and a run must be the same on every engine.
+func (g *process) locateTrap(err error) bool {
+	if g.starved || g.instance == nil {
+		return false
+	}
+	trap, function, ok := g.instance.executor.findTrap(err)
+	isAbort := trap == jit.Unreachable && g.why != ""
+	if !ok || isAbort || function < 0 || trap == jit.StackOverflow { // the engines' own stacks differ in size
+		return false
+	}
+	g.trapPC = g.program.image.symbols.EnterFunction(function)
+	return true
+}
+
+// printTraceback adds to the output what the runtime prints for a fault on Linux. A trap gives it no chance to do so.
+func (g *process) printTraceback(message string) {
+	const maxFrames = 100 // as in the runtime
+	p := g.suspend()
+	var running unwind.Goroutine
+	if p.Running != 0 {
+		running = p.ReadGoroutine(p.Running)
+	}
+	g.emitLine("fatal error: " + message)
+	note := "the first frame's line is not exact"
+	if call, ok := p.FindCallBeforeTrap(); ok {
+		note += "; its function's latest call was at " + call.Position()
+	}
+	g.emitLine("[" + note + "]")
+	g.emitLine("")
+	g.emitLine(fmt.Sprintf("goroutine %d [running]:", running.ID))
+	stack := p.TrapStack()
+	for _, f := range stack[:min(len(stack), maxFrames)] {
+		g.emitLine(f.Function + "(...)")
+		g.emitLine("\t" + f.Location())
+	}
+	if creator := running.CreatedBy; creator.Function != "" {
+		g.emitLine(fmt.Sprintf("created by %s in goroutine %d", creator.Function, running.Parent))
+		g.emitLine("\t" + creator.Location())
+	}
+}
+
+// describeStackOverflow returns a prefix for the reason of a program that is out of memory, or "" if no recursion is to blame.
+// Memory ends before the runtime's own limit of 1 GB for a stack.
+func (g *process) describeStackOverflow() string {
+	// A stack doubles, and its earlier copies fragment the heap, so it reaches a quarter of the memory at best. It reaches
+	// less if each call also allocates.
+	const memoryPerStackByte, maxFrames = 32, 6
+	if g.memory == nil {
+		return ""
+	}
+	stack, size := g.suspend().FindLargestRecursion()
+	if size < uint64(g.memoryLimit()/memoryPerStackByte) {
+		return ""
+	}
+	if own := stack.Own(); len(own) > 0 {
+		stack = own
+	}
+	return fmt.Sprintf("stack overflow in %s: with a stack of %s, ", stack[:min(len(stack), maxFrames)], formatSize(int64(size)))
 }
 
 // reportExit tells the hooks that the process ends.

@@ -127,6 +127,7 @@ func (p *preparation) compile(ctx context.Context, file string) error {
 	if p.native {
 		return p.compileNatively(ctx, file)
 	}
+	p.warnOfUntestedRelease()
 	command, mode := p.chooseCommand()
 	h, err := p.replayHistory(ctx)
 	if err != nil {

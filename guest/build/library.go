@@ -119,7 +119,8 @@ type ReleaseError struct {
 }
 
 func (e *ReleaseError) Error() string {
-	return fmt.Sprintf("%s cannot build programs for nodes: its standard library lacks %s. Go 1.26 and 1.27 can: set GOTOOLCHAIN=go1.27.3", e.Release, e.Missing)
+	return fmt.Sprintf("%s cannot build programs for nodes: its standard library lacks %s. Go 1.26 and 1.27 can: set GOTOOLCHAIN=%s",
+		e.Release, e.Missing, recommendedToolchain)
 }
 
 // readAsides finds what a file of ours stands in the place of.

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"go/version"
 	"io"
 	"os"
 	"os/exec"
@@ -83,6 +84,20 @@ func findToolchain(ctx context.Context, o Options) (_ *toolchain, err error) {
 		return t, t.copyWorkspace(ctx)
 	}
 	return t, nil
+}
+
+// testedReleases are those with which the patches to the runtime are tested; recommendedToolchain is one of them.
+var testedReleases = []string{"go1.26", "go1.27"}
+
+const recommendedToolchain = "go1.27.3"
+
+// warnOfUntestedRelease covers releases to which the patches apply, but whose runtime may have changed in other ways.
+func (t *toolchain) warnOfUntestedRelease() {
+	release, _, _ := strings.Cut(t.release, " ") // experiments may follow
+	if !slices.Contains(testedReleases, version.Lang(release)) {
+		t.warn(fmt.Sprintf("warning: seedbed is tested with %s, but not with %s, so runs may be slower or wrong; update seedbed, or set GOTOOLCHAIN=%s\n",
+			strings.Join(testedReleases, " and "), t.release, recommendedToolchain))
+	}
 }
 
 // forWebAssembly returns the go command that compiles. Packages are listed as for Linux.

@@ -29,11 +29,15 @@ type Code struct {
 	table  []atomic.Uint64
 
 	mu        sync.Mutex
-	memory    []byte // begins with the code to which the outermost function returns
-	hot, cold int    // the next free offsets
-	entries   []int  // of each function; 0 until it is translated
+	memory    []byte   // begins with the code to which the outermost function returns
+	hot, cold int      // the next free offsets
+	entries   []int    // of each function; 0 until it is translated
+	extents   []extent // in the order of translation, and so of addresses
 	assembler x86.Assembler
 }
+
+// extent has the offsets at which the two parts of a function's code end.
+type extent struct{ function, hotEnd, coldEnd int }
 
 // ErrUnavailable is wrapped by the error of NewCode.
 var ErrUnavailable = errors.New("the JIT cannot run here")
@@ -86,8 +90,23 @@ func (c *Code) findEntry(function int) uint64 {
 			panic("the program's machine code is too large")
 		}
 		c.entries[function] = entry
+		c.extents = append(c.extents, extent{function, c.hot, c.cold})
 	}
 	return addressOf(c.memory) + uint64(c.entries[function])
+}
+
+// findCaller returns the function that contains the call before returnAddress, or -1.
+func (c *Code) findCaller(returnAddress uint64) int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	offset := int(returnAddress - addressOf(c.memory))
+	isCold := offset > codeSize/2
+	for _, e := range c.extents {
+		if offset <= e.hotEnd || isCold && offset <= e.coldEnd {
+			return e.function
+		}
+	}
+	return -1
 }
 
 // patchCall points the PatchableCall before returnAddress at target. Other threads may be executing it.

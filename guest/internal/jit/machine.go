@@ -115,6 +115,12 @@ func (m *Machine) Run(function int, host Host) (err error) {
 	return err
 }
 
+// FindTrapped returns the function that was executing when Run returned a Trap. Generated code reaches every trap by a
+// call, so its return address is on top of the native stack.
+func (m *Machine) FindTrapped() int {
+	return m.code.findCaller(binary.LittleEndian.Uint64(m.stackTop()))
+}
+
 func (m *Machine) fillTable(function int) error {
 	if !m.code.source.IsGoFunction(function) {
 		return TypeMismatch

@@ -30,6 +30,18 @@ func mapData(size int) ([]byte, error) {
 	return memory, err
 }
 
+// ChooseGuardSize returns the number of inaccessible bytes that should follow a memory of this size, because accesses to
+// the stack and to the running goroutine are unchecked. The guard covers all 32-bit addresses, unless it would count
+// against a limit on address space. Then it covers only the offsets from a valid stack pointer.
+func ChooseGuardSize(memorySize int) int {
+	const addresses, offsets = 1 << 32, 1 << 16
+	var limit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_AS, &limit); err != nil || limit.Cur != unix.RLIM_INFINITY {
+		return offsets
+	}
+	return addresses - memorySize + offsets
+}
+
 func unmap(memory []byte) { _ = unix.Munmap(memory) }
 
 // enter loads the registers, and returns to the address on the machine's stack. It comes back at the next exit.

@@ -169,6 +169,7 @@ func (t *translator) translateInstruction(in *instruction) {
 		t.choose()
 	case localGet <= op && op <= globalSet:
 		t.accessVariable(in)
+		t.checkStackSwitch(in)
 	case in.loads():
 		t.load(in)
 	case in.stores():

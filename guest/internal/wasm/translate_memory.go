@@ -77,6 +77,20 @@ func (t *translator) checkReach(reach int64) {
 	t.Combine(x86.Quad, x86.Sub, x86.Reg(scratch), x86.Imm(reach))
 }
 
+// checkStackSwitch traps if the instruction has switched to a stack outside memory, as it does for a goroutine whose
+// descriptor was overwritten. Later accesses to that stack are unchecked, and a fault in the guard region ends the host.
+func (t *translator) checkStackSwitch(in *instruction) {
+	if !in.is(globalSet, 0) || t.isSteady || !t.f.hasStack() {
+		return
+	}
+	start := max(t.next-moveLength, 0)
+	if t.f.movesStack(start, add32) || t.f.movesStack(start, subtract32) {
+		return
+	}
+	t.Op(x86.Long, x86.LoadAddress, scratch, x86.Mem(jit.StackPointer, -belowStack))
+	t.checkReach(belowStack)
+}
+
 func (t *translator) resizeMemory(op byte) {
 	if op == memoryGrow {
 		t.askHost(jit.ExitGrow, 0, 1)

@@ -14,6 +14,7 @@ type Process struct {
 	Memory  []byte
 	SP      uint64 // the stack pointer
 	Running uint64 // the address of the running goroutine; 0 while the scheduler runs
+	TrapPC  uint64 // in the function in which a trap has ended the program; otherwise 0
 	// Describe names what a file descriptor refers to; it may be nil.
 	Describe func(fd int32) string
 }
@@ -161,7 +162,7 @@ func (p *Process) CallStack() Stack {
 // no return address, so the innermost frame has the line on which its function begins.
 func (p *Process) LoopStack(function int) Stack {
 	if function >= 0 {
-		if frames, complete := p.unwind(p.Table.enterFunction(function), p.SP); complete {
+		if frames, complete := p.unwind(p.Table.EnterFunction(function), p.SP); complete {
 			return p.symbolize(frames)
 		}
 	}
@@ -179,6 +180,9 @@ func (p *Process) unwindGoroutine(g uint64) []physicalFrame {
 	top := m.read64(g + l.stack + stackTop)
 	if p.SP < m.read64(g+l.stack) || p.SP >= top { // it has stopped, or has switched to the system stack
 		frames, _ := p.unwind(m.read64(g+l.sched+schedPC), m.read64(g+l.sched))
+		return frames
+	}
+	if frames, complete := p.unwindTrap(); complete {
 		return frames
 	}
 	// A call of the host has pushed a return address. An interrupted loop has not, but that of its latest call is still just

@@ -190,8 +190,8 @@ func (t *Table) decodeValue(table uint64, offset int) int {
 	}
 }
 
-// enterFunction returns a program counter in the body of the function with a number: the first at which its frame is complete.
-func (t *Table) enterFunction(number int) uint64 {
+// EnterFunction returns a program counter in the body of the function with a number: the first at which its frame is complete.
+func (t *Table) EnterFunction(number int) uint64 {
 	const longestPrologue = 8
 	entry := (t.text + t.data.read32(t.index+8*uint64(number))) << placeBits
 	for pc := entry; pc < entry+longestPrologue; pc++ {
