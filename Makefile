@@ -86,6 +86,12 @@ found:
 	fi
 	$(GO) -C realworld/etcdraft test -count=1 ./found
 
+# Replaces the plans that no longer show their bugs. ONLY=REGEXP selects bugs, and BUDGET is the CPU time for each plan.
+BUDGET ?= 10m
+.PHONY: renew-plans
+renew-plans:
+	$(GO) run ./tools/bugs -budget $(BUDGET) renew '$(value ONLY)'
+
 # Exhaustive searches find the known bugs of storage engines, and complete on correct code.
 exhaustive:
 	.ci/exhaustive

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/seedbed-sim/seedbed/cli"
 	"github.com/seedbed-sim/seedbed/guest/world"
@@ -50,25 +51,20 @@ func TestStoriesOfFoundBugs(t *testing.T) {
 	testtier.Nightly(t)
 	t.Chdir("..")
 	registry := newSpecRegistry(t)
-	for _, bug := range []struct{ plan, cause string }{
-		{"raft-follower-forgotten", `sync data/raft.db failed: .*StoreLogs .*failed to append to logs.*goroutine waits .* at raft.netPipeline.AppendEntries`},
-		{"bbolt-failed-sync", `sync data/raft.db failed: input/output error[^←]*← Tx.writeMeta .*it panics`},
-		{"badger-compaction", `\.sst failed: no space left on device .*subcompact.* then: remove \S+\.sst .*runCompactDef`},
-		{"badger-failed-sync", `sync \S+\.vlog failed: .*Error while curlf sync.* at badger.valueLog.write`},
-		{"badger-missing-table", `sync \S+/MANIFEST failed: .*remove \S+\.sst`},
-		{"badger-empty-file", `\d+\.mem.*openMemTable`},
-		{"goleveldb-current-lost", `then: remove \S+/MANIFEST-\d+.*newManifest.*sync \S+/CURRENT.bak failed: .*setMeta`},
-		{"goleveldb-first-start", `(MANIFEST|CURRENT).*newManifest`},
-		{"rosedb-wal-torn-write", `\d+\.SEG: .*unsynced bytes lost.* written at wal\.`},
-		{"rosedb-wal-joined-entries", `write \S+\.SEG: .*failed: no space left on device.* at wal\.`},
-		{"tidwall-wal-torn-write", `unsynced bytes lost.* written at wal.Log.writeBatch`},
-	} {
-		t.Run(bug.plan, func(t *testing.T) {
+	data, err := os.ReadFile("docs/bugs/bugs.yaml")
+	require.NoError(t, err)
+	var bugs []struct{ Name, Cause string }
+	require.NoError(t, yaml.Unmarshal(data, &bugs))
+	for _, bug := range bugs {
+		if bug.Cause == "" {
+			continue
+		}
+		t.Run(bug.Name, func(t *testing.T) {
 			var stdout, stderr strings.Builder
-			code := cli.Run([]string{"explain", "--plan", "docs/plans/found/" + bug.plan + ".json", "--branches", "0"}, &stdout, &stderr, registry)
+			code := cli.Run([]string{"explain", "--plan", "docs/plans/found/" + bug.Name + ".json", "--branches", "0"}, &stdout, &stderr, registry)
 			require.Equal(t, 1, code, "%s%s", &stdout, &stderr)
 			t.Log("\n" + stdout.String())
-			assert.Regexp(t, bug.cause, checkStory(t, stdout.String()))
+			assert.Regexp(t, bug.Cause, checkStory(t, stdout.String()))
 		})
 	}
 }

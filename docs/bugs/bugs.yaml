@@ -8,9 +8,11 @@
 # fixed_in    the fixed version; page then links to the description, and clean counts the seeds swept on that version
 # spec        a cluster spec below realworld, without ".yaml", or a scenario of realworld/etcdraft
 # with        MODULE:VERSION, if the spec's go.mod has another release
+# fixed_spec  a scenario below realworld that has the fix; by default spec, with the module of "with" at fixed_in
 # spec_first  yes or no, with its evidence
 # failure     a regular expression for the plan's "--- FAIL" line
 # signature   one for the signature of a sweep's finding, if that differs
+# cause       one for the output of "seedbed explain", with single spaces and without times; it tells bugs with one failure apart
 # first_find  as printed by: go run ./tools/bugs measure NAME. Its sweep marks other seeds: plain or 9fc9850;
 #             estimated marks a CPU time that was derived from the mean cost of a seed, and exceeded one in which measure found nothing
 # native      a test below realworld, with the build tag bugs, that fails with "BUG:"; spaces separate several
@@ -25,6 +27,7 @@
   spec_first: yes
   evidence: spec in 47ed1c61, cause in d3447933
   failure: 'keys: linearizable.*get . returned absent'
+  cause: '\.sst failed: no space left on device .*subcompact.* then: remove \S+\.sst .*runCompactDef'
   signature: 'keys: linearizable'
   first_find: {seed: 10, cpu_s: 19.8}
   native: {dir: engines/native, test: TestBadgerCompaction}
@@ -71,6 +74,7 @@
   spec_first: yes
   evidence: spec in a12da35f, cause in 03a2e3c8
   failure: 'panic: invalid page type'
+  cause: 'sync data/raft.db failed: input/output error[^←]*← Tx.writeMeta .*it panics'
   signature: 'no database is corrupted'
   first_find: {seed: 30, sweep: plain, cpu_s: 80.7, exceeded: true}
   native: {dir: engines/native, test: TestBoltFailedSync}
@@ -87,6 +91,7 @@
   spec_first: yes
   evidence: spec in 47ed1c61, cause in b48cdfd6
   failure: 'keys: linearizable.*returned "damaged \(0 bytes\)'
+  cause: 'sync \S+\.vlog failed: .*Error while curlf sync.* at badger.valueLog.write'
   signature: 'phantom read|strict serializable'
   first_find: {seed: 24, cpu_s: 37.7}
   native: {dir: engines/native, test: TestBadgerFailedSync}
@@ -104,6 +109,7 @@
   spec_first: yes
   evidence: spec in 47ed1c61, cause in b48cdfd6
   failure: 'file does not exist for table'
+  cause: 'sync \S+/MANIFEST failed: .*remove \S+\.sst'
   first_find: {seed: 20, sweep: 9fc9850, cpu_s: 188.0, exceeded: true}
   native: {dir: engines/native, test: TestBadgerMissingTable}
   breaks:
@@ -119,6 +125,7 @@
   spec_first: yes
   evidence: the spec of all engines in aaf59e40, cause in 4e3e6fa3
   failure: 'keys: linearizable.*get . returned "v[0-9]+"'
+  cause: '\d+\.SEG: .*unsynced bytes lost.* written at wal\.'
   signature: 'keys: linearizable|slice bounds|readInternal'
   first_find: {seed: 9, cpu_s: 9.9}
   native: {dir: engines/native, test: TestRoseDBTornWrite}
@@ -132,6 +139,7 @@
   spec_first: yes
   evidence: spec in 4e3e6fa3, cause in 28afa731
   failure: 'nobody wrote this'
+  cause: 'write \S+\.SEG: .*failed: no space left on device.* at wal\.'
   first_find: {seed: 675, sweep: 9fc9850}
   native: {dir: engines/native, test: TestRoseDBJoinedEntries}
   breaks:
@@ -436,6 +444,7 @@
   spec_first: yes
   evidence: spec in aaf59e40, cause in 4c37c299
   failure: 'entry point either missing'
+  cause: 'then: remove \S+/MANIFEST-\d+.*newManifest.*sync \S+/CURRENT.bak failed: .*setMeta'
   first_find: {seed: 335, sweep: 9fc9850}
   native: {dir: engines/native, test: TestLevelDBCurrentLost}
   hardening: It needs a file system that stays writable after a directory's fsync fails, which was not shown for ext4. No data is lost.
@@ -448,6 +457,7 @@
   spec_first: yes
   evidence: spec in 6e057ae9, cause in 4c37c299
   failure: 'entry point either missing'
+  cause: '(MANIFEST|CURRENT).*newManifest'
   first_find: {seed: 646, sweep: 9fc9850}
   native: {dir: engines/native, test: TestLevelDBFirstStart}
   hardening: The check is deliberate, the documented recovery works, and the database is still empty.
@@ -473,6 +483,7 @@
   spec_first: no
   evidence: the spec exists to omit the workaround of 007db417
   failure: 'while opening memtables.*Create a new file'
+  cause: '\d+\.mem.*openMemTable'
   signature: 'while opening memtables'
   first_find: {seed: 2, cpu_s: 11.3}
   native: {dir: engines/native, test: TestBadgerEmptyFile}
@@ -529,6 +540,7 @@
   spec_first: no
   evidence: the spec omits crashes, which clear the stall (a12da35f)
   failure: 'clients are served.*503 node is not the leader'
+  cause: 'sync data/raft.db failed: .*StoreLogs .*failed to append to logs.*goroutine waits .* at raft.netPipeline.AppendEntries'
   first_find: {seed: 114, cpu_s: 42.1}
 
 - name: raft-snapshot-ignored
@@ -587,6 +599,7 @@
   known: https://github.com/tidwall/wal/issues/21
   spec: engines/tidwall
   failure: 'nobody wrote this'
+  cause: 'unsynced bytes lost.* written at wal.Log.writeBatch'
   signature: 'nobody wrote this|log corrupt'
   first_find: {seed: 5, cpu_s: 4.7}
   native: {dir: engines/native, test: TestTidwallTornWrite}
@@ -742,6 +755,7 @@
   page: storage-engines.md#etcd-wal-unreadable-after-old-files-are-purged
   clean: 1000† (v3.3.27)
   spec: engines/older/etcdwal
+  fixed_spec: engines/etcdwal.yaml
   failure: 'walpb: crc mismatch'
   first_find: {seed: 1, cpu_s: 1.8}
 
@@ -754,6 +768,7 @@
   page: storage-engines.md#etcd-wal-unreadable-after-a-torn-write
   clean: 1000† (v3.3.27)
   spec: engines/oldest/etcdwal
+  fixed_spec: engines/etcdwal.yaml
   failure: 'walpb: crc mismatch'
   first_find: {seed: 5, cpu_s: 9.7}
 
@@ -781,6 +796,7 @@
   page: kafka-clients.md#franz-go-a-failed-commit-is-reported-as-committed
   clean: 100 (v1.22.3)
   spec: kafka/older/invoices
+  fixed_spec: kafka/invoices.yaml
   spec_first: no
   evidence: the fault kafka_server_error was written for this bug
   failure: 'no offset is committed before its effect is durable'
@@ -795,6 +811,7 @@
   page: storage-engines.md#goleveldb-an-empty-manifest
   clean: 1000†
   spec: engines/older/goleveldb
+  fixed_spec: engines/goleveldb.yaml
   failure: 'manifest corrupted'
   first_find: {seed: 2, cpu_s: 3.3}
 
@@ -837,6 +854,7 @@
   page: servers.md#hashicorpraft-a-gap-in-the-log
   clean: 123
   spec: raftkv/older/disks
+  fixed_spec: raftkv/disks.yaml
   failure: 'panic: log not found'
   signature: 'no server lacks an entry'
   first_find: {seed: 17, cpu_s: 11.2}
@@ -850,6 +868,7 @@
   page: servers.md#hashicorpraft-no-leader-with-two-servers-of-three
   clean: 3370
   spec: raftkv/prevote/disks
+  fixed_spec: raftkv/disks.yaml
   failure: 'clients are served.*503 node is not the leader'
   first_find: {seed: 37, sweep: plain, cpu_s: 41.3, exceeded: true}
 
@@ -861,6 +880,7 @@
   fixed_in: v2.10.23
   page: servers.md#nats-a-stream-is-deleted-after-a-power-failure
   spec: nats/older/seedbed
+  fixed_spec: nats/older/seedbed.yaml@with=nats-server/v2:v2.10.23
   failure: 'Detected orphaned stream'
   first_find: {seed: 3, cpu_s: 49.0}
 
@@ -873,6 +893,7 @@
   page: servers.md#nats-a-server-votes-twice-in-a-term
   clean: 30†
   spec: nats/older/busy
+  fixed_spec: nats/older/busy.yaml@with=nats-server/v2:v2.10.23
   failure: 'a server votes once in a term'
   first_find: {seed: 1, cpu_s: 14.5}
 
@@ -885,6 +906,7 @@
   page: servers.md#nats-a-partial-snapshot-replaces-a-complete-one
   clean: 150† (v2.15.3)
   spec: nats/old/seedbed
+  fixed_spec: nats/old/seedbed.yaml@with=nats-server/v2:v2.12.9
   failure: 'Snapshot corrupt'
   first_find: {seed: 11, sweep: 9fc9850, cpu_s: 33.3, exceeded: true}
 
@@ -897,6 +919,7 @@
   page: servers.md#nats-replicas-of-a-stream-diverge
   clean: 20†
   spec: nats/older/replicas
+  fixed_spec: nats/older/replicas.yaml@with=nats-server/v2:v2.10.23
   spec_first: no
   evidence: crashes were removed from the spec to reach this bug (92ccdf78)
   failure: 'both .* are at [0-9]+ of'
@@ -1069,6 +1092,7 @@
   fixed_in: v2.0.0
   page: storage-engines.md#pebble-a-directory-sync-returns-while-another-still-runs
   spec: pebble/v1
+  fixed_spec: pebble/seedbed.yaml
   spec_first: no
   evidence: the fault stall was added, and its draws were tuned, after sweeps had missed the bug
   failure: 'cannot open the store: L\d: .*unknown to the objstorage provider'
@@ -1083,5 +1107,6 @@
   page: storage-engines.md#raft-wal-unreadable-after-tail-truncation
   clean: 100†
   spec: engines/older/raftwal
+  fixed_spec: engines/older/raftwal.yaml@with=raft-wal:v0.4.1
   failure: 'sealed segment has no index block'
   first_find: {seed: 1, cpu_s: 1.6}

@@ -137,6 +137,6 @@ var moduleUsers = map[packageSet]packageSet{
 const (
 	testModules packageSet = "github.com/stretchr/testify/... pgregory.net/rapid github.com/cockroachdb/datadriven " +
 		"github.com/rogpeppe/go-internal/... golang.org/x/tools/... olympos.io/encoding/edn github.com/chromedp/... " +
-		"github.com/google/go-containerregistry/... google.golang.org/protobuf/... github.com/google/jsonschema-go/..."
+		"github.com/google/go-containerregistry/... go.yaml.in/yaml/v3 google.golang.org/protobuf/... github.com/google/jsonschema-go/..."
 	testsOfCLI packageSet = "cli/... internal/commands internal/compat"
 )

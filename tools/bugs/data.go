@@ -26,11 +26,12 @@ type bug struct {
 	Name, Project, Title, Version string
 	Known, Related                string
 	FixedIn                       string `yaml:"fixed_in"`
+	FixedSpec                     string `yaml:"fixed_spec"`
 	Clean, Page                   string
 	Spec, With                    string
 	SpecFirst                     string `yaml:"spec_first"`
 	Evidence                      string
-	Failure, Signature            string
+	Failure, Signature, Cause     string
 	FirstFind                     firstFind `yaml:"first_find"`
 	Native                        nativeTest
 	Breaks                        breach
@@ -69,6 +70,20 @@ func (b bug) scenario() string {
 		return b.specFile()
 	}
 	return b.specFile() + "@with=" + b.With
+}
+
+// fixedScenario is a spec that is built with the fix. The bug must have one.
+func (b bug) fixedScenario() string {
+	if b.FixedSpec != "" {
+		return "realworld/" + b.FixedSpec
+	}
+	module, _, _ := strings.Cut(b.With, ":")
+	return b.specFile() + "@with=" + module + ":" + b.FixedIn
+}
+
+func (b bug) matchesFailure(property, detail string) bool {
+	line, _, _ := strings.Cut(property+": "+detail, "\n")
+	return regexp.MustCompile(b.Failure).MatchString(line)
 }
 
 // listPlans returns the bug's plan, followed by its variants.
@@ -119,6 +134,8 @@ func (b bug) validate() error {
 		return errors.New("failure is required")
 	case (b.FixedIn == "") != (b.Page == ""):
 		return errors.New("a fixed bug has both fixed_in and page, and an open one has neither")
+	case b.FixedIn != "" && !b.isEtcdRaft() && b.FixedSpec == "" && strings.Count(b.With, ":") != 1:
+		return errors.New("a fixed bug needs fixed_spec, unless with names exactly the module that was fixed")
 	case !slices.Contains([]string{"", "yes", "no"}, b.SpecFirst):
 		return errors.New("spec_first must be yes or no; omit it if unknown")
 	case b.SpecFirst != "" && b.Evidence == "":
@@ -134,8 +151,9 @@ func (b bug) validate() error {
 	case b.Native.Dir != "" && b.Native.Test == "":
 		return errors.New("native needs the name of a test")
 	}
-	_, err := regexp.Compile(b.Failure)
-	return err
+	_, failureErr := regexp.Compile(b.Failure)
+	_, causeErr := regexp.Compile(b.Cause)
+	return errors.Join(failureErr, causeErr)
 }
 
 // addEtcdRaftResults fills in the figures that "make realworld" measures.

@@ -3,12 +3,15 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -16,16 +19,24 @@ import (
 // exitFailure is the exit code of seedbed for a violation, and of go test for a failed test.
 const exitFailure = 1
 
+// exitInconclusive is that of verify if it cannot tell whether a bug is fixed.
+const exitInconclusive = 4
+
 type runner struct {
 	seedbed string // built on first use if empty
 	seeds   string
-	scratch string // a temporary directory
+	scratch string        // a temporary directory
+	budget  time.Duration // of CPU time, for the renewal of one plan
+
+	ctx context.Context // ends at an interrupt
+	log io.Writer
+	cpu time.Duration // of all finished commands
 }
 
 func (r *runner) replayPlans(b bug) (string, error) {
 	if b.isEtcdRaft() {
 		test := "TestPlansReproduceTheirBugs/" + b.Name
-		o := execute("go", "-C", "realworld/etcdraft", "test", "-count=1", "-v", "-run", test+"$", "./found", "-all")
+		o := r.execute("go", "-C", "realworld/etcdraft", "test", "-count=1", "-v", "-run", test+"$", "./found", "-all")
 		_, err := o.expect(0, "--- PASS: "+test+" ")
 		return "reproduced", err
 	}
@@ -37,9 +48,9 @@ func (r *runner) replayPlans(b bug) (string, error) {
 	return "reproduced", nil
 }
 
-func runNativeTest(b bug) (message string, err error) {
+func (r *runner) runNativeTest(b bug) (message string, err error) {
 	for test := range strings.FieldsSeq(b.Native.Test) {
-		o := execute("go", "-C", "realworld/"+b.Native.Dir, "test", "-tags=bugs", "-count=1", "-run", "^"+test+"$")
+		o := r.execute("go", "-C", "realworld/"+b.Native.Dir, "test", "-tags=bugs", "-count=1", "-run", "^"+test+"$")
 		message, err = o.expect(exitFailure, "BUG: .*")
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", test, err)
@@ -76,12 +87,20 @@ func (r *runner) measureFirstFind(b bug) (string, error) {
 func (r *runner) runSeedbed(args ...string) outcome {
 	if r.seedbed == "" {
 		file := filepath.Join(r.scratch, "seedbed")
-		if o := execute("go", "build", "-o", file, "./cmd/seedbed"); o.code != 0 {
+		// Without the state of the working tree, the executable stays the same when plans change, so renewals can resume.
+		if o := r.execute("go", "build", "-buildvcs=false", "-o", file, "./cmd/seedbed"); o.code != 0 {
 			return o
 		}
 		r.seedbed = file
 	}
-	return execute(r.seedbed, args...)
+	return r.execute(r.seedbed, args...)
+}
+
+func (r *runner) runToSuccess(args ...string) error {
+	if o := r.runSeedbed(args...); o.code != 0 {
+		return fmt.Errorf("seedbed %s: %w", args[0], o.describeFailure())
+	}
+	return nil
 }
 
 // An outcome describes a finished process. Its code is -1 if it was killed or could not start.
@@ -91,16 +110,35 @@ type outcome struct {
 	cpu            time.Duration
 }
 
-func execute(program string, args ...string) outcome {
+func (r *runner) execute(program string, args ...string) outcome {
 	var stderr bytes.Buffer
-	c := exec.Command(program, args...)
+	c := exec.CommandContext(r.ctx, program, args...)
+	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // lets it stop its compilers
+	c.WaitDelay = 5 * time.Second
 	c.Env, c.Stderr = append(os.Environ(), "CGO_ENABLED=0"), &stderr
 	stdout, err := c.Output()
+	if r.ctx.Err() != nil { // its results may be partial
+		return outcome{code: -1, stderr: []byte("interrupted")}
+	}
 	state := c.ProcessState
 	if state == nil {
 		return outcome{code: -1, stderr: []byte(err.Error())}
 	}
-	return outcome{state.ExitCode(), stdout, stderr.Bytes(), state.UserTime() + state.SystemTime()}
+	cpu := state.UserTime() + state.SystemTime()
+	r.cpu += cpu
+	return outcome{state.ExitCode(), stdout, stderr.Bytes(), cpu}
+}
+
+func (o outcome) describeFailure() error {
+	return fmt.Errorf("exit code %d: %s", o.code, bytes.TrimSpace(o.stderr))
+}
+
+// decodeJSON reads the output of a seedbed command that has reached a verdict. A run that is not deterministic is an error.
+func (o outcome) decodeJSON(value any) error {
+	if !slices.Contains([]int{0, exitFailure, exitInconclusive}, o.code) || len(o.stdout) == 0 {
+		return o.describeFailure()
+	}
+	return json.Unmarshal(o.stdout, value)
 }
 
 // expect checks the exit code, and returns the pattern's first match in the output.

@@ -22,7 +22,7 @@ func writePages(bugs []bug) error {
 		return err
 	}
 	for file, text := range pages {
-		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+		if err := writeAtomically(file, []byte(text)); err != nil {
 			return err
 		}
 	}
