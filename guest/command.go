@@ -50,6 +50,7 @@ func (o *Options) describeMachine() kernel.Config {
 	limits := o.Limits.withDefaults()
 	config := kernel.Config{
 		Name: o.Name, Hosts: o.Hosts, Aliases: o.Aliases, Files: o.Files, DiskLimit: limits.Disk, SharedMemoryLimit: limits.SharedMemory,
+		StartTime: o.StartTime,
 	}
 	if o.Root != nil {
 		config.Root = o.Root.files

@@ -98,6 +98,7 @@ func (n *node) configureMachine(env sim.Env, name string) kernel.Config {
 	config.POSIX = o.POSIX
 	config.LyingSync = o.LyingSync
 	config.TimeZones = n.program.image.timeZones
+	config.Forward = o.Forward
 	config.Contact = o.Contact
 	config.LoopbackOnly = o.LoopbackOnly
 	config.Unsupported = o.Unsupported

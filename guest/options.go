@@ -28,6 +28,10 @@ type Options struct {
 	Sidecars []Sidecar
 	// Aliases are further names in /etc/hosts, each with the addresses of several nodes. One such as "*.s3" is resolved by DNS.
 	Aliases map[string][]sim.NodeID
+	// Forward, if set, chooses the destination of each TCP connection to a port of localhost at which no process listens.
+	Forward func(port uint16) (node sim.NodeID, nodePort uint16, ok bool)
+	// StartTime is the date at the world's time 0. The zero time means 2026-01-01 UTC.
+	StartTime time.Time
 	// Launch, if set, is called before each start with a copy of these options, whose Args, Env, Assert, User, Root and Sidecars it may
 	// change. It returns the program to start. If that is nil the machine idles, and calls it again after Notify.
 	Launch func(o *Options) *Program

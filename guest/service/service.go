@@ -92,6 +92,8 @@ type Service struct {
 type Run struct {
 	*harness.Run
 	Nodes []sim.NodeID // in the order of Service.Nodes
+	// StartTime is the date that programs' clocks show at the world's time 0.
+	StartTime time.Time
 
 	// Unsupported counts a request that the service does not implement. Sweeps and findings list them by name.
 	Unsupported func(request string)

@@ -33,6 +33,8 @@ type Suite struct {
 	Limits  guest.Limits
 	// Timeout is how long all tests together may take, in virtual time. Those that take longer are ended with their stacks. 0: a year.
 	Timeout time.Duration
+	// StartTime begins the 24 hours within which each seed starts the tests. The zero time means 2026-01-01 UTC.
+	StartTime time.Time
 	// ExactTimers keeps timers from firing late, and goroutines from being held in virtual time.
 	ExactTimers bool
 	// NoPreemption has goroutines switch only when they block or their time slice ends. It implies ExactTimers.
@@ -86,7 +88,7 @@ func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *pr
 	day := sim.NewStream(seed, "time of day").At(0) % uint64(24*time.Hour)
 	o := guest.Options{
 		Args: args, Env: append([]string{"PWD=" + s.Folder, "HOME=/tmp"}, s.Env...), Files: s.Files, Preemption: preemption,
-		Limits: s.Limits, AssertOpened: func(_ *guest.Program, times int) { r.assertOpens = times },
+		StartTime: s.StartTime, Limits: s.Limits, AssertOpened: func(_ *guest.Program, times int) { r.assertOpens = times },
 		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.handleLine(line) },
 	}
 	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) { r.handleAssertion(test, hit) })

@@ -53,6 +53,7 @@ func worldForm() *form {
 		optional("filesystem", "The durability rules. With posix, only the sync of a directory makes its entries durable. Default: ext4.",
 			choiceForm(filesystems)),
 		optional("independent_nodes", "The nodes are not expected to communicate with each other.", flagForm()),
+		optional("start_time", "The date, or RFC 3339 time, at which every run starts. Default: 2026-01-01.", startTimeForm()),
 		optional("allow_panics", "Panics that are no finding: true for all, or rules.", panicsForm()),
 		optional("output", "Rules for the lines that programs print.", listForm(lineForm())),
 		optional("clients", "Clients that run a workload, over HTTP or through a program.", clientsForm()),
@@ -207,6 +208,9 @@ func groupsForm() form {
 func lifecycleFields() []field {
 	return []field{
 		optional("module", "The directory of the program's go.mod, which the program is then relative to.", textForm("../store")),
+		optional("forward", "TCP ports of localhost, each with the service, group or node that it leads to, as NAME or NAME:PORT.",
+			mapForm(forwardExample, textForm("db"))),
+		optional("grace_period", "Time from SIGTERM to SIGKILL. Default: 5s in an upgrade, and unlimited in a stop.", durationForm("30s")),
 		optional("tolerates", "How many nodes may stay broken: minority, or a number. Default: minority.", textForm("1")),
 		optional("ready", "When a node is ready. Default: once its program has started.", form{Example: "{port: 8080}", Fields: []field{
 			optional("port", "It listens on this TCP port.", integerForm("8080", "a port", 1, 65535)),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -14,7 +15,7 @@ import (
 )
 
 // Group is a set of nodes that run one program, such as the replicas of a store. Its fields mean what those of World do, which are
-// their defaults. Args, SpareArgs, Ready and versions are inherited only along with Program; Env and Files are merged.
+// their defaults. Args, SpareArgs, Ready and versions are inherited only along with Program; Env, Files and Forward are merged.
 type Group struct {
 	Name string `yaml:"-"`
 
@@ -41,6 +42,9 @@ type Group struct {
 	Rollback  *bool     `yaml:"rollback"`
 	Spares    int       `yaml:"spares"`
 	SpareArgs Words     `yaml:"spare_args"`
+
+	Forward     map[string]string `yaml:"forward"`
+	GracePeriod *time.Duration    `yaml:"grace_period"`
 }
 
 // Groups are in the order in which their nodes are numbered.

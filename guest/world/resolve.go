@@ -17,6 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
+	"github.com/seedbed-sim/seedbed/internal/base/calendar"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -57,6 +58,9 @@ func resolve(w *World) (*resolver, error) {
 	if err := r.check(); err != nil {
 		return nil, err
 	}
+	if err := r.resolveContainerFields(); err != nil {
+		return nil, err
+	}
 	r.addClients()
 	return r, r.addWorkload()
 }
@@ -93,6 +97,7 @@ func resolveMachine(w *World) guest.Options {
 		Memory: int64(w.Memory), LyingSync: w.Faults.LyingSync, POSIX: w.Filesystem == posixRules,
 		Limits: guest.Limits{Disk: int64(w.Limits.Disk), SharedMemory: int64(w.Limits.SharedMemory), Output: int64(w.Limits.Output)},
 	}
+	o.StartTime = calendar.OrDefault(w.StartTime)
 	if w.Restart == "boot" {
 		o.Again = -1
 	}
@@ -267,6 +272,10 @@ func (r *resolver) readFiles() error {
 // addFile mounts directories. For native programs it also mounts binary files, in which braces are no placeholders, and executables,
 // so that they keep their mode.
 func (r *resolver) addFile(g *group, name string) error {
+	if g.Files[name] == "" { // an empty directory
+		g.resolved.Files[strings.Trim(name, "/")+"/"] = ""
+		return nil
+	}
 	hostPath := filepath.Join(r.Folder, g.Files[name])
 	info, err := os.Stat(hostPath)
 	if err != nil && filepath.IsAbs(g.Files[name]) {

@@ -47,6 +47,12 @@ type World struct {
 	IndependentNodes bool `yaml:"independent_nodes"`
 	// AllowPanics lists the panics and fatal runtime errors that are no finding.
 	AllowPanics PanicRules `yaml:"allow_panics"`
+	// Forward maps TCP ports of every program's localhost to a service, group or node: "db", or with another port "db:5433".
+	Forward map[string]string `yaml:"forward"`
+	// GracePeriod is the time from SIGTERM to SIGKILL. If it is nil, an upgrade waits for 5 s, and a stop for ever.
+	GracePeriod *time.Duration `yaml:"grace_period"`
+	// StartTime is the date at which every run starts. The zero time means 2026-01-01 UTC.
+	StartTime time.Time `yaml:"start_time"`
 
 	// Groups take the place of Nodes where there are several programs.
 	Groups Groups `yaml:"groups"`

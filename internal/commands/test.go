@@ -20,6 +20,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/suite"
 	"github.com/seedbed-sim/seedbed/guest/world"
+	"github.com/seedbed-sim/seedbed/internal/base/calendar"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
@@ -108,6 +109,7 @@ func (t *testCommand) defineFlags(f *pflag.FlagSet) {
 	f.StringVar(&t.build.Ldflags, "ldflags", "", ldflagsUsage)
 	f.StringArrayVar(&t.suite.Env, "env", nil, envUsage)
 	f.String("limits", "", "change these `LIMITS` of the machine (default disk=512MB,shm=256MB,output=128MB)")
+	f.String("start-time", "", "start the tests within 24 hours after this `DATE` or RFC 3339 time (default 2026-01-01)")
 	f.String("run", "", "run only the tests that match this `REGEXP`, as go test does")
 	f.String("skip", "", "skip the tests that match this `REGEXP`")
 	f.Bool("short", false, "tell long-running tests to shorten their run time")
@@ -122,6 +124,12 @@ func (t *testCommand) applyFlags(f *pflag.FlagSet, testArgs []string) (err error
 	}
 	if t.suite.Limits, err = parseLimits(f.Lookup("limits").Value.String()); err != nil {
 		return err
+	}
+	if f.Changed("start-time") {
+		t.suite.StartTime, err = calendar.Parse(f.Lookup("start-time").Value.String())
+		if err != nil {
+			return fmt.Errorf("--start-time: %w; for example: --start-time 2027-06-01", err)
+		}
 	}
 	if t.asJSON {
 		t.text = t.build.Stderr
@@ -324,6 +332,9 @@ func (t *testCommand) runSeeds(p build.Package, s *suite.Suite, result *packageR
 // describeFailure adds the switches that a failure needs, and the command that reproduces it.
 func (t *testCommand) describeFailure(p build.Package, s *suite.Suite, r *suite.Run, f suite.Failure) testFailure {
 	failure := testFailure{Seed: r.Seed, Report: f.Report, Again: t.formatAgain(p, r.Seed)}
+	if calendar.RejectsCertificateDate(f.Report) {
+		failure.Report += "  " + calendar.FormatCertificateHint(s.StartTime, "--start-time") + "\n"
+	}
 	if t.noShrink {
 		return failure
 	}

@@ -52,10 +52,10 @@ func (p *Process) CPUTime() time.Duration { return p.cpu }
 func (m *Machine) Monotonic() time.Duration { return max(m.clock, m.Elapsed()) }
 
 // epoch is the wall clock's reading at the world's time 0.
-var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixNano()
+func (m *Machine) epoch() int64 { return m.config.StartTime.UnixNano() }
 
 // unixTime converts a reading of the node's clock to nanoseconds since 1970.
-func (m *Machine) unixTime(t clock.Time) int64 { return int64(t.Add(m.config.ClockOffset)) + epoch }
+func (m *Machine) unixTime(t clock.Time) int64 { return int64(t.Add(m.config.ClockOffset)) + m.epoch() }
 
 // Realtime reads the wall clock, in nanoseconds since 1970.
 func (m *Machine) Realtime() int64 { return m.unixTime(m.Now()) + int64(m.Monotonic()-m.Elapsed()) }

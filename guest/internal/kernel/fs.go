@@ -31,7 +31,7 @@ type fileSystem struct {
 func newFileSystem(m *Machine) *fileSystem {
 	fs := &fileSystem{machine: m, maps: fileMappings{machine: m}, fifos: map[*vfs.Node]*fifo{}}
 	config := vfs.Config{
-		Now: fs.now, ProvidedAt: epoch - int64(24*time.Hour),
+		Now: fs.now, ProvidedAt: m.epoch() - int64(24*time.Hour),
 		Lower: m.config.Root, ReadLower: m.config.ReadRootFile,
 		CallSite: fs.callSite, LyingSync: m.config.LyingSync,
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/internal/base/calendar"
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -24,6 +25,8 @@ type Config struct {
 
 	// Image is the content of the disk when it is new or wiped. It may be nil, and needs a disk that is a volume.Imager.
 	Image *volume.Image
+	// StartTime is the date at the world's time 0. Boot replaces the zero time by the default.
+	StartTime time.Time
 	// ClockOffset is added to the wall clock.
 	ClockOffset time.Duration
 
@@ -38,6 +41,8 @@ type Config struct {
 	Receive      func(msg sim.Message) // a message has arrived that is no packet
 
 	Event func(kind, subject string) // the program has done something at which a fault can be aimed
+	// Forward chooses the destination of a TCP connection to a loopback port at which no process listens.
+	Forward func(port uint16) (node sim.NodeID, nodePort uint16, ok bool)
 }
 
 // Machine is a node from its boot to its crash: the state that its processes share, and that outlives them.
@@ -75,6 +80,7 @@ type Machine struct {
 
 // Boot returns the machine of a node that has just started.
 func Boot(p *sim.Proc, c Config) *Machine {
+	c.StartTime = calendar.OrDefault(c.StartTime)
 	m := &Machine{Proc: p, config: c, heard: map[sim.NodeID]bool{}, speed: drawSpeed(p), lastPID: firstPID - 1}
 	m.net = newNetwork(m)
 	if c.Image != nil {

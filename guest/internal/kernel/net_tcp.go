@@ -17,6 +17,8 @@ type tcpSocket struct {
 	listener *tcp.Listener
 	conn     *tcp.Conn
 
+	forwarded *loopbackNames // nil unless conn was dialled to a forwarded port
+
 	connected bool // connect or accept has returned success
 	dialling  bool // Config.Contact has yet to hear of the connection
 }
@@ -136,6 +138,7 @@ func (s *tcpSocket) dial(name []byte) error {
 	if err != nil {
 		return err
 	}
+	from.IP, to = s.maybeForward(from.IP, to)
 	node, found := s.net.host.Find(to.IP)
 	switch {
 	case to.IP.IsMulticast() || to.IP.IsBroadcast():
@@ -237,7 +240,8 @@ func (s *tcpSocket) linger(c *call) (int64, error) {
 
 func (s *tcpSocket) localName(b []byte) []byte {
 	if s.conn != nil {
-		return appendAddr(b, s.family, s.conn.Local())
+		local, _ := s.connNames()
+		return appendAddr(b, s.family, local)
 	}
 	return appendAddr(b, s.family, s.local.Addr)
 }
@@ -246,7 +250,8 @@ func (s *tcpSocket) peerName(b []byte) ([]byte, error) {
 	if s.conn == nil {
 		return nil, linux.ENOTCONN
 	}
-	b = appendAddr(b, s.family, s.conn.Remote())
+	_, peer := s.connNames()
+	b = appendAddr(b, s.family, peer)
 	if s.conn.IsConnecting() || s.conn.IsFinished() {
 		return b, linux.ENOTCONN
 	}

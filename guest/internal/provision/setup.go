@@ -87,6 +87,7 @@ func (s *Setup) makeKey() (string, error) {
 	hash := sha256.New()
 	m := s.Machine
 	fmt.Fprintf(hash, "%x %q %v %v %q %d %d", simulator, m.Name, m.Hosts, m.Aliases, m.Files, m.DiskLimit, m.SharedMemoryLimit)
+	fmt.Fprint(hash, " ", m.StartTime.UTC())
 	for _, c := range s.Commands {
 		fmt.Fprintf(hash, "\n%q %q %q %q %d", c.Path, c.Args, c.Env, c.User, c.MemoryLimit)
 	}

@@ -148,6 +148,9 @@ func (fs *FS) ProvideFiles(files map[string]string) {
 				mode |= old.Mode & 0o111
 			}
 		}
+		if strings.HasSuffix(path, "/") && files[path] == "" {
+			mode = linux.S_IFDIR | 0o777 // any user may write, as to an emptyDir of Kubernetes
+		}
 		fs.Provide(path, mode, files[path])
 	}
 }

@@ -31,7 +31,8 @@ type Cluster struct {
 	Operators  map[string]Action
 	Settings   map[string]Setting
 
-	Machine     guest.Options // common to all nodes; bystanders get only its Memory and Limits
+	Machine     guest.Options // common to all nodes; bystanders get only its Memory, Limits and StartTime
+	Forwards    Forwards      // of bystanders
 	Rules       []Rule
 	AllowPanics []PanicRule
 	Faults      Faults
@@ -64,6 +65,9 @@ type Group struct {
 	SpareArgs []string          // follow the arguments of a node that has joined
 	After     []*Group          // must be ready before this one starts
 	Ready     Readiness
+
+	Forwards    Forwards
+	GracePeriod *time.Duration // nil unless the spec sets it
 
 	MayRollBack bool
 	Independent bool // its nodes need not communicate

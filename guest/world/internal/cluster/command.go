@@ -97,7 +97,10 @@ func (c *Cluster) NodeOptions() []guest.Options {
 }
 
 func (c *Cluster) bystanderOptions(b *Bystander) guest.Options {
-	return guest.Options{Name: b.Name, Hosts: c.hosts(), Aliases: c.aliases(), Memory: c.Machine.Memory, Limits: c.Machine.Limits}
+	return guest.Options{
+		Name: b.Name, Hosts: c.hosts(), Aliases: c.aliases(), Memory: c.Machine.Memory, Limits: c.Machine.Limits,
+		StartTime: c.Machine.StartTime,
+	}
 }
 
 func (c *Cluster) expandFiles(l launch) map[string]string {

@@ -28,6 +28,8 @@ func (c *Cluster) reviewSweep(t *harness.Tally) []harness.Remark {
 		remarkOnCounts(t, recoveredMessage, "recovered panics", "net/http recovered from panics in handlers; "+
 			"to make them findings, add the rule {match: 'panic serving', never: no handler panics} to output"),
 		remarkOnCounts(t, allowedMessage, "allowed panics", "programs panicked as the spec allows"),
+		c.remarkOnCertificateDates(t),
+		remarkOnShutdowns(t),
 	)
 }
 

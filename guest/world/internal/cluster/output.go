@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world/internal/stall"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/symptom"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/calendar"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -37,6 +38,9 @@ func (p Printed) String() string { return p.Line }
 
 // HandleOutputLine states what a program has printed, if that means something: once for each fact that its rules name.
 func (r *Run) HandleOutputLine(env sim.Env, line string) {
+	if calendar.RejectsCertificateDate(line) {
+		r.Contents.Add(certificateDateErrors, 1)
+	}
 	for _, s := range servicesOf(r.Run) {
 		if s.Output != nil {
 			s.Output(env, line)

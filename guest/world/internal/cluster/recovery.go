@@ -23,6 +23,7 @@ func (r *Run) WithDeadline(wait harness.Progress) harness.Progress {
 	if !r.cluster.SkipsTCP {
 		wait.Grace = longestBackoff(r.Plan)
 	}
+	wait.Grace += r.cluster.longestShutdown()
 	return wait
 }
 

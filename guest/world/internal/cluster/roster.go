@@ -84,6 +84,10 @@ func (c *Cluster) newRoster(r *harness.Run) *roster {
 			ro.upgrade(f, on)
 		case Operate:
 			ro.operate(f, on, id)
+		case stopSent:
+			if c.groupOf(id) != nil {
+				ro.superviseStop(ro.node(id))
+			}
 		case instanceQuery:
 			resolveInstance(r, f, id)
 		case stopSignalQuery:
@@ -139,9 +143,6 @@ func (r *Run) supervise(n *nodeState, o *guest.Options) {
 	}
 }
 
-// terminationGrace is how long a program has between SIGTERM and SIGKILL.
-const terminationGrace = 5 * time.Second
-
 // terminate ends a node's current program, if that is still wanted once the node can be reached.
 func (ro *roster) terminate(n *nodeState, wanted func() bool) {
 	world, starts := ro.run.World, n.starts
@@ -154,7 +155,8 @@ func (ro *roster) terminate(n *nodeState, wanted func() bool) {
 		})
 	}
 	send(n.stopSignal(), func() {
-		world.At(world.Now().Add(terminationGrace), func() { send(sigkill, func() {}) })
+		ro.watchShutdown(n)
+		world.At(world.Now().Add(n.Group.gracePeriod()), func() { send(sigkill, func() {}) })
 	})
 }
 

@@ -93,6 +93,7 @@ func (r *Run) addNode(n *nodeState, o guest.Options, drivers []Driver) {
 	n.Versions[0].configure(&o)
 	o.Sidecars = r.describeSidecars(n.ID, n.Versions[0], n.launch, &o)
 	o.Contact = func(peer sim.NodeID) { r.CountContact(n.ID, peer) }
+	o.Forward = r.newForwarder(n.ID, n.Group.Forwards)
 	o.Preemption = preemptNode(r.Run, n.Node)
 	o.AssertOpened = countHeardSDKs(r.Run, n.Versions...)
 	o.Event = newEventReporter(r.Run, n.ID)
@@ -131,6 +132,7 @@ func (r *Run) StartBystander(b *Bystander, configure func(id sim.NodeID, o *gues
 	}
 	id := sim.NodeID(r.World.Nodes() + 1)
 	o.Sidecars = r.describeSidecars(id, b.Command, launch{id: 1, settings: r.Plan.Settings}, &o)
+	o.Forward = r.newForwarder(id, c.Forwards)
 	configure(id, &o)
 	return r.AddBystander(b.program.Code.Nodes(o))
 }

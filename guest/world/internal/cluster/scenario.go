@@ -34,6 +34,7 @@ func (c *Cluster) Scenario(ctx context.Context, name string, builder *executable
 	}
 	runlog.AnnotateFailures(s)
 	annotateHangs(s)
+	c.annotateCertificateDates(s)
 	return s, nil
 }
 

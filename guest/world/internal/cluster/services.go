@@ -91,7 +91,7 @@ type runningService struct {
 // startServices adds the services' nodes. await registers a wait that follows all others.
 func (c *Cluster) startServices(r *harness.Run, await func(name string, p harness.Progress)) {
 	for _, s := range c.Services {
-		instance := s.Start(&service.Run{Run: r, Nodes: s.IDs, Await: await, Unsupported: func(request string) {
+		instance := s.Start(&service.Run{Run: r, Nodes: s.IDs, StartTime: c.Machine.StartTime, Await: await, Unsupported: func(request string) {
 			line := unsupportedRequest + s.Name + ": " + harness.Printable(symptom.Excerpt(request))
 			r.Contents.Add(line, 1)
 			r.AddHint(line)

@@ -29,7 +29,12 @@ func (f Stop) String() string { return fmt.Sprintf("Stop{%s}", f.Target) }
 
 func (f Stop) inject(on *nemesis.Scene, id sim.NodeID, _ time.Duration) (heal func()) {
 	s := beginSignalling(on, f, id)
-	s.send(func(env sim.Env) { guest.Signal(env, f.findSignal(on, id)) })
+	s.send(func(env sim.Env) {
+		guest.Signal(env, f.findSignal(on, id))
+		if on.Operator != nil {
+			on.Operator(stopSent{f}, on, id)
+		}
+	})
 	return s.heal
 }
 

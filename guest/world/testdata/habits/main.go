@@ -103,6 +103,8 @@ func main() {
 			}
 		case "gossip":
 			gossip(value)
+		default:
+			performContainerHabit(habit, value)
 		}
 	}
 	time.Sleep(time.Hour)
