@@ -36,6 +36,18 @@ func TestOneAnomalyDoesNotHideAnother(t *testing.T) {
 		signaturesOf(sweep(s, 1, 10, 0)))
 }
 
+func TestHintsEndTheDetailOfAViolationOnly(t *testing.T) {
+	s := judgedBy(func(r *harness.Run) {
+		r.AddHint("a hint")
+		r.AddHint("a hint")
+		r.Checks.Always("seeds are even").Check(r.Plan.Seed%2 == 0, func() string { return "odd" })
+	})
+	assert.Empty(t, s.RunSeed(2, harness.Options{}).Detail)
+	failed := s.RunSeed(1, harness.Options{})
+	assert.Equal(t, "odd\na hint", failed.Detail)
+	assert.Equal(t, `always "seeds are even"`, failed.Signature())
+}
+
 func readFirst(list []int) int { return list[0] }
 func readHead(list []int) int  { return list[0] }
 

@@ -117,6 +117,9 @@ func TestServiceErrorsHavePositions(t *testing.T) {
 func TestKafkaSettingsAreValidated(t *testing.T) {
 	for text, want := range map[string]string{
 		"topics: {a: {replicas: 4}}":              "topics.a.replicas: 4 replicas need as many brokers",
+		"min_insync_replicas: 4":                  "min_insync_replicas: must be at most",
+		"min_session_timeout: 1h":                 "min_session_timeout: must be at most",
+		"sasl: {users: {}}":                       "sasl.users: no client could authenticate",
 		"topics: {a b: 1}":                        "topics.a b: a topic's name has",
 		"topics: {a: {feed: {value: 'x{id}'}}}":   "topics.a.feed.value: {id} is not a placeholder",
 		"pipelines: [{from: a}]":                  "pipelines[0].to: missing",

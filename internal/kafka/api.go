@@ -6,7 +6,7 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// Request is a pointer to one of this file's request types. An *XRequest is answered with an *XResponse unless its
+// Request is a pointer to one of this package's request types. An *XRequest is answered with an *XResponse unless its
 // comment says otherwise. Lists in a response are parallel to those of the request. Both are immutable once submitted.
 type Request interface {
 	serve(b *Broker, reply func(Response))
@@ -56,13 +56,6 @@ type PartitionMetadata struct {
 	Leader        sim.NodeID // or Nobody
 	LeaderEpoch   int32
 	Replicas, ISR []sim.NodeID
-}
-
-// CreateTopicsRequest is answered with an ErrorsResponse.
-type CreateTopicsRequest struct {
-	Topics       []Topic
-	ValidateOnly bool
-	Timeout      time.Duration
 }
 
 // ProduceRequest appends batches. With Acks 0 it is answered as with 1, and the transport drops the response.

@@ -12,6 +12,7 @@ import (
 // Broker is a Kafka server in combined mode: it hosts replicas, and votes in the controller quorum.
 type Broker struct {
 	config Config
+	rules  Rules
 	env    sim.Env
 	id     sim.NodeID
 	epoch  int64 // counts its boots, from 1
@@ -24,11 +25,11 @@ type Broker struct {
 	replicas   []*replica // by partition number; those of other brokers are empty
 	peers      []peer     // parallel to config.Brokers
 
-	fetches   []*parkedFetch
-	calls     []*outgoingCall
-	creations []*creation
-	injected  []injection
-	lastID    uint64 // of calls, timers, producers and members
+	fetches  []*parkedFetch
+	calls    []*outgoingCall
+	changes  []*pendingChange
+	injected []injection
+	lastID   uint64 // of calls, timers, producers and members
 
 	// Work that finish does, so that no callback runs in the middle of a state change.
 	deferred                          []func()
@@ -44,13 +45,16 @@ type Broker struct {
 var tickTimer = sim.Timer{Name: "tick"}
 
 // NewBroker returns a broker for one boot of a node. It panics if the configuration is invalid.
-func NewBroker(c Config) *Broker {
-	b := &Broker{config: c.withDefaults(), peers: make([]peer, len(c.Brokers))}
+func NewBroker(c Config) *Broker { return NewBrokerWithRules(c, Rules{}) }
+
+// NewBrokerWithRules is NewBroker for real clients. All brokers of a cluster must have the same rules.
+func NewBrokerWithRules(c Config, rules Rules) *Broker {
+	b := &Broker{config: c.withDefaults(), rules: rules, peers: make([]peer, len(c.Brokers))}
 	for i, id := range c.Brokers {
 		b.peers[i].id = id
 	}
 	b.controller = newController(b)
-	b.image = newImage(&b.config)
+	b.image = newImage(&b.config, &b.rules, b.emit)
 	return b
 }
 
@@ -131,7 +135,7 @@ func (b *Broker) Timeout(env sim.Env, t sim.Timer) {
 // tick checks all timeouts and resends what is unanswered. A single timer keeps an idle broker cheap.
 func (b *Broker) tick(now time.Duration) {
 	b.checkBrokerSessions(now)
-	b.retryCreations(now)
+	b.retryChanges(now)
 	if !b.ready {
 		b.register()
 		return

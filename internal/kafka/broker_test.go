@@ -98,8 +98,12 @@ func TestBatchSurvivesEncoding(t *testing.T) {
 func TestTopicCreation(t *testing.T) {
 	c := newTestCluster(t, Topic{})
 	topics := []Topic{{Name: "new"}, {Name: "new"}, {Name: "a b"}, {Name: "wide", Replicas: 4}, {Name: "big", Partitions: 1 << 20}}
+	creations := &ChangeTopicsRequest{}
+	for _, topic := range topics {
+		creations.Changes = append(creations.Changes, TopicChange{Action: CreateTopic, Topic: topic})
+	}
 	require.Equal(t, []Code{None, TopicAlreadyExists, InvalidTopic, InvalidReplicationFactor, InvalidPartitions},
-		call[ErrorsResponse](c, 2, &CreateTopicsRequest{Topics: topics}).Errs)
+		call[ErrorsResponse](c, 2, creations).Errs)
 
 	describe := func(create bool) TopicMetadata {
 		return call[MetadataResponse](c, 1, &MetadataRequest{[]string{"auto"}, create}).Topics[0]
@@ -137,6 +141,19 @@ func TestMovedLeaderFencesOtherEpochs(t *testing.T) {
 	times := &ListOffsetsRequest{Partitions: []OffsetQuery{{orders, 1, 15}, {orders, 1, Newest}, {orders, 1, 21}}}
 	require.Equal(t, []ListedOffset{{None, 1, 20, 0}, {None, 1, 20, 0}, {None, -1, -1, -1}},
 		call[ListOffsetsResponse](c, 2, times).Partitions)
+}
+
+func TestALateDuplicateChangesNoTopic(t *testing.T) {
+	im := newImage(&Config{Brokers: []sim.NodeID{1}}, &Rules{}, func(sim.Fact) {})
+	creation := TopicChange{Action: CreateTopic, Topic: Topic{Name: "a"}}
+	deletion := TopicChange{Action: DeleteTopic, Topic: Topic{Name: "a"}}
+	im.applyChange(1, creation)
+	im.applyChange(2, deletion)
+	im.applyChange(1, creation)
+	require.Nil(t, im.findTopic("a"))
+	im.applyChange(3, creation)
+	im.applyChange(2, deletion)
+	require.NotNil(t, im.findTopic("a"))
 }
 
 func TestRetentionOvertakesAConsumer(t *testing.T) {

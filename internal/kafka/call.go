@@ -42,6 +42,8 @@ func (l *leader) callLeader(target TopicPartition, request Request, deadline tim
 
 func (b *Broker) sendCall(c *outgoingCall) {
 	switch p := b.image.findPartition(c.target); {
+	case p == nil && b.image.isDeleted(c.target): // it needs no marker
+		b.later(func() { b.receiveReply(c.ID, &txnResponse{}) })
 	case p == nil || p.Leader == sim.Nobody:
 	case p.Leader == b.id:
 		b.later(func() { b.serve(c.Request, func(r Response) { b.receiveReply(c.ID, r) }) })

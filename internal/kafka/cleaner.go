@@ -11,6 +11,12 @@ type cleaner struct {
 	cleanEnd int64
 	replaced map[int64]*Batch        // by offset; nil if no record is left
 	horizons map[int64]time.Duration // when the tombstone at an offset may go
+
+	active       *Batch // the first of the active segment
+	activeBytes  int64
+	segmentedEnd int64    // the batches before it have been assigned to segments
+	closed       []*Batch // the last batch of each closed segment that is still within the compaction lag
+	cleanableEnd int64
 }
 
 // minDirtyOffsets is how far the stable log grows between two compactions.
@@ -27,7 +33,7 @@ func (c *cleaner) view(b *Batch) *Batch {
 // enforceRetention deletes whole batches, and only stable ones.
 func (l *leader) enforceRetention() {
 	age, count := l.topic.Retention, int64(l.topic.RetentionRecords)
-	if age == 0 && count == 0 {
+	if !l.topic.deletes || age == 0 && count == 0 {
 		return
 	}
 	if paused := l.broker.config.RetentionPaused; paused != nil && paused() {
@@ -55,10 +61,15 @@ func (l *leader) advanceLogStart(start int64) {
 // whole, like Kafka's active segment, so that a consumer's position reaches the end.
 func (l *leader) compact() {
 	c := &l.cleaner
-	if !l.topic.Compact || l.lastStable()-c.cleanEnd < minDirtyOffsets {
+	if !l.topic.Compact {
 		return
 	}
-	if c.cleanEnd = l.lastStable(); c.replaced == nil {
+	end := l.findCleanableEnd()
+	if end-c.cleanEnd < minDirtyOffsets {
+		return
+	}
+	c.cleanEnd = end
+	if c.replaced == nil {
 		c.replaced, c.horizons = map[int64]*Batch{}, map[int64]time.Duration{}
 	}
 	seen, removed := map[string]bool{}, 0
@@ -76,6 +87,36 @@ func (l *leader) compact() {
 	}
 	if removed > 0 {
 		l.broker.emit(LogCompacted{l.name, c.cleanEnd, removed})
+	}
+}
+
+// findCleanableEnd spares the active segment, and those with a record younger than the minimum lag.
+func (l *leader) findCleanableEnd() int64 {
+	if l.topic.segmentAge == 0 {
+		return l.lastStable()
+	}
+	l.rollSegments()
+	c := &l.cleaner
+	for len(c.closed) > 0 && l.broker.env.Now().Sub(c.closed[0].AppendedAt) >= l.topic.minCompactionLag {
+		c.cleanableEnd = c.closed[0].End()
+		c.closed = c.closed[1:]
+	}
+	return c.cleanableEnd
+}
+
+// rollSegments divides the stable log. As in Kafka, only an append closes a segment, however old that is.
+func (l *leader) rollSegments() {
+	c := &l.cleaner
+	maxAge := min(l.topic.segmentAge, l.topic.maxCompactionLag)
+	for _, b := range l.between(c.segmentedEnd, l.lastStable()) {
+		c.activeBytes += int64(b.size())
+		if c.active == nil {
+			c.active = b
+		} else if b.AppendedAt.Sub(c.active.AppendedAt) > maxAge || c.activeBytes > int64(l.topic.segmentBytes) {
+			c.closed = append(c.closed, l.batches[Search(l.batches, b.Offset-1)])
+			c.active, c.activeBytes = b, int64(b.size())
+		}
+		c.segmentedEnd = b.End()
 	}
 }
 

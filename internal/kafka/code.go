@@ -14,6 +14,7 @@ const (
 	NotLeaderOrFollower          Code = 6
 	RequestTimedOut              Code = 7
 	MessageTooLarge              Code = 10
+	OffsetMetadataTooLarge       Code = 12
 	CoordinatorLoadInProgress    Code = 14
 	CoordinatorNotAvailable      Code = 15
 	NotCoordinator               Code = 16
@@ -57,6 +58,7 @@ var codeNames = map[Code]string{
 	NotLeaderOrFollower:          "NOT_LEADER_OR_FOLLOWER",
 	RequestTimedOut:              "REQUEST_TIMED_OUT",
 	MessageTooLarge:              "MESSAGE_TOO_LARGE",
+	OffsetMetadataTooLarge:       "OFFSET_METADATA_TOO_LARGE",
 	CoordinatorLoadInProgress:    "COORDINATOR_LOAD_IN_PROGRESS",
 	CoordinatorNotAvailable:      "COORDINATOR_NOT_AVAILABLE",
 	NotCoordinator:               "NOT_COORDINATOR",

@@ -126,3 +126,20 @@ func (t *Topic) code(c *codec) {
 	codeBool(c, &t.Compact)
 	codeInt(c, &t.DeleteRetention)
 }
+
+func (t *TopicChange) code(c *codec) {
+	codeInt(c, &t.Action)
+	t.Topic.code(c)
+	codeList(c, &t.Edits, func(c *codec, e *Edit) {
+		codeString(c, &e.Name)
+		codeString(c, &e.Value)
+		codeInt(c, &e.Op)
+	})
+}
+
+// codeTrailingInt takes no room for 0, so it must be the last field.
+func codeTrailingInt(c *codec, v *int32) {
+	if c.decoding && !c.in.Whole() || *v != 0 {
+		codeInt(c, v)
+	}
+}

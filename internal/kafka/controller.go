@@ -31,8 +31,8 @@ type Command struct {
 	epochs    []int64      // alterPartition: the broker epochs with which the members fetched
 	log       logEnd       // reportLog
 
-	topic   *Topic
-	creator int64 // distinguishes a retry of createTopic from a competing one
+	change   *TopicChange
+	changeID int64 // distinguishes a retry of changeTopic from a competing one
 }
 
 type commandKind uint8
@@ -41,7 +41,7 @@ const (
 	registerBroker commandKind = iota
 	fenceBroker
 	unfenceBroker
-	createTopic
+	changeTopic
 	alterPartition
 	electLeader
 	reassignPartition
@@ -59,12 +59,12 @@ func (m *Command) code(c *codec) {
 	codeList(c, &m.epochs, codeInt)
 	codeInt(c, &m.log.epoch)
 	codeInt(c, &m.log.offset)
-	if m.kind == createTopic {
+	if m.kind == changeTopic {
 		if c.decoding {
-			m.topic = new(Topic)
+			m.change = new(TopicChange)
 		}
-		m.topic.code(c)
-		codeInt(c, &m.creator)
+		m.change.code(c)
+		codeInt(c, &m.changeID)
 	}
 }
 

@@ -85,8 +85,8 @@ func (m *ReplicaData) String() string {
 
 func (m *Command) String() string {
 	switch m.kind {
-	case createTopic:
-		return fmt.Sprintf("Command{create topic %s}", m.topic.Name)
+	case changeTopic:
+		return fmt.Sprintf("Command{%v topic %s}", m.change.Action, m.change.Topic.Name)
 	case alterPartition:
 		return fmt.Sprintf("Command{set the ISR of partition %d to %v}", m.partition, m.brokers)
 	case electLeader:

@@ -40,6 +40,15 @@ func (f PartitionChanged) String() string {
 	return fmt.Sprintf("PartitionChanged{%v %v}", f.Partition, f.State)
 }
 
+// TopicDeleted says that a broker has learned of a deletion. Each broker repeats it at each boot.
+type TopicDeleted struct {
+	Topic      string
+	Partitions int
+	NextEpoch  int32 // the first leader epoch of a later topic of this name
+}
+
+func (f TopicDeleted) String() string { return fmt.Sprintf("TopicDeleted{%s}", f.Topic) }
+
 // LeadsPartition says that a broker begins to lead, with a log that ends at End.
 type LeadsPartition struct {
 	Partition TopicPartition

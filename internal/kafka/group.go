@@ -43,6 +43,7 @@ type member struct {
 
 	// Not stored.
 	heardAt    time.Duration
+	absent     bool           // a static member that has neither joined this generation nor fetched its assignment
 	join, sync func(Response) // of a request that waits; the session does not expire meanwhile
 }
 
@@ -106,12 +107,20 @@ func (c *groupCoordinator) resign() {
 
 func (c *groupCoordinator) tick(now time.Duration) {
 	for _, g := range c.groups {
-		overdue := (g.phase == joining || g.phase == syncing) && now >= g.deadline
 		g.removeMembers("it timed out", func(m *member) bool {
+			overdue := now >= g.deadline && g.evictsAtDeadline(m)
 			return m.join == nil && m.sync == nil && (overdue || now-m.heardAt > m.sessionTimeout)
 		})
 		g.completeJoin()
 	}
+}
+
+// evictsAtDeadline reports whether a member must act within this phase. A static one may miss the join, but not the sync.
+func (g *group) evictsAtDeadline(m *member) bool {
+	if g.phase == joining {
+		return m.instanceID == ""
+	}
+	return g.phase == syncing || m.absent
 }
 
 // refuseWaiting answers the member's waiting request, if any, with an error.
@@ -160,10 +169,13 @@ func (g *group) startRebalance() {
 	g.log.broker.emit(RebalanceStarted{g.name, g.generation})
 }
 
-// completeJoin begins the next generation if every member has rejoined.
+// completeJoin begins the next generation if every member has rejoined. After the deadline, it does not wait for static members.
 func (g *group) completeJoin() {
-	isMissing := func(m *member) bool { return m.join == nil }
+	isMissing := func(m *member) bool { return m.join == nil && (m.instanceID == "" || g.log.now() < g.deadline) }
 	if g.phase != joining || g.log.now() < g.notBefore || slices.ContainsFunc(g.members, isMissing) {
+		return
+	}
+	if len(g.members) > 0 && !g.electLeader() {
 		return
 	}
 	g.generation++
@@ -175,9 +187,21 @@ func (g *group) completeJoin() {
 	}
 	g.enterPhase(syncing)
 	for _, m := range g.members {
-		m.join(g.describeGeneration(m))
+		m.absent = m.join == nil
+		if !m.absent {
+			m.join(g.describeGeneration(m))
+		}
 		m.join, m.heardAt = nil, g.log.now()
 	}
+}
+
+// electLeader replaces a leader that has not rejoined, and reports whether any member has.
+func (g *group) electLeader() bool {
+	i := slices.IndexFunc(g.members, func(m *member) bool { return m.join != nil })
+	if i > 0 {
+		g.members[0], g.members[i] = g.members[i], g.members[0]
+	}
+	return i >= 0
 }
 
 func findNamed(list []Named, name string) (data []byte, found bool) {

@@ -10,10 +10,17 @@ import (
 // image is the cluster's metadata: a deterministic state machine over the commands of the metadata log.
 type image struct {
 	config     *Config
+	rules      *Rules
 	brokers    []registration // parallel to config.Brokers
 	topics     []*topic
 	partitions []*partition   // numbered in order of creation
 	emit       func(sim.Fact) // nil except on the active controller
+	emitAlways func(sim.Fact)
+
+	outcomes map[int64]Code // of topic changes, by their ID
+	// firstEpochs has, for the name of a deleted topic, the leader epoch at which a successor begins. That is above all epochs of its
+	// predecessors, so an epoch identifies the incarnation.
+	firstEpochs map[string]int32
 }
 
 type registration struct {
@@ -22,8 +29,7 @@ type registration struct {
 }
 
 type topic struct {
-	Topic
-	creator    int64
+	*TopicConfig
 	partitions []*partition
 }
 
@@ -31,7 +37,7 @@ type partition struct {
 	PartitionState
 	name    TopicPartition
 	number  int
-	topic   *Topic
+	topic   *TopicConfig
 	target  []sim.NodeID          // of a reassignment in progress
 	reports map[sim.NodeID]logEnd // of an unclean recovery in this leader epoch
 }
@@ -51,16 +57,19 @@ type PartitionState struct {
 func (s *PartitionState) needsRecovery() bool { return len(s.ISR) == 0 && len(s.ELR) == 0 }
 
 // newImage returns the bootstrap metadata, in which the first boot of every broker is already registered.
-func newImage(c *Config) *image {
-	im := &image{config: c, brokers: slices.Repeat([]registration{{epoch: 1}}, len(c.Brokers))}
+func newImage(c *Config, rules *Rules, emit func(sim.Fact)) *image {
+	im := &image{
+		config: c, rules: rules, brokers: slices.Repeat([]registration{{epoch: 1}}, len(c.Brokers)),
+		emitAlways: emit, outcomes: map[int64]Code{}, firstEpochs: map[string]int32{},
+	}
 	for _, t := range c.Topics {
 		if err := im.validateTopic(t); err != None {
 			panic(fmt.Sprintf("kafka: cannot create topic %q on %d brokers: %v", t.Name, len(c.Brokers), err))
 		}
-		im.createTopic(t, 0)
+		im.createTopic(im.declareTopic(t))
 	}
-	im.createTopic(Topic{Name: OffsetsTopic, Partitions: c.CoordinatorPartitions}, 0)
-	im.createTopic(Topic{Name: TransactionsTopic, Partitions: c.CoordinatorPartitions}, 0)
+	im.createTopic(im.declareTopic(Topic{Name: OffsetsTopic, Partitions: c.CoordinatorPartitions}))
+	im.createTopic(im.declareTopic(Topic{Name: TransactionsTopic, Partitions: c.CoordinatorPartitions}))
 	return im
 }
 
@@ -72,10 +81,8 @@ func (im *image) apply(m *Command) {
 		if im.broker(m.broker).epoch == m.brokerEpoch {
 			im.setFenced(m.broker, m.kind == fenceBroker)
 		}
-	case createTopic:
-		if im.findTopic(m.topic.Name) == nil {
-			im.createTopic(*m.topic, m.creator)
-		}
+	case changeTopic:
+		im.applyChange(m.changeID, *m.change)
 	case alterPartition:
 		im.alterPartition(im.partitions[m.partition], m)
 	case electLeader:
@@ -114,17 +121,22 @@ func (im *image) validateTopic(t Topic) Code {
 	return t.Validate(len(im.brokers))
 }
 
-// createTopic places replicas round robin.
-func (im *image) createTopic(config Topic, creator int64) {
-	t := &topic{Topic: config.withDefaults(len(im.brokers)), creator: creator}
+func (im *image) createTopic(config *TopicConfig) {
+	t := &topic{TopicConfig: config}
 	im.topics = append(im.topics, t)
-	for index := range int32(t.Partitions) {
-		p := &partition{name: TopicPartition{t.Name, index}, number: len(im.partitions), topic: &t.Topic}
+	im.addPartitions(t)
+}
+
+// addPartitions brings a topic to its configured size. It places replicas round robin.
+func (im *image) addPartitions(t *topic) {
+	for index := int32(len(t.partitions)); int(index) < t.Partitions; index++ {
+		p := &partition{name: TopicPartition{t.Name, index}, number: len(im.partitions), topic: t.TopicConfig}
 		p.Replicas = make([]sim.NodeID, t.Replicas)
 		for i := range p.Replicas {
 			p.Replicas[i] = im.config.Brokers[(p.number+i)%len(im.brokers)]
 		}
 		p.ISR, p.Leader = p.Replicas, p.Replicas[0]
+		p.LeaderEpoch = im.firstEpochs[t.Name]
 		t.partitions, im.partitions = append(t.partitions, p), append(im.partitions, p)
 		for _, id := range p.Replicas {
 			if im.broker(id).fenced {
@@ -173,14 +185,14 @@ func (im *image) publish(p *partition) {
 	}
 }
 
-func without(list []sim.NodeID, ids ...sim.NodeID) []sim.NodeID {
-	listed := func(id sim.NodeID) bool { return slices.Contains(ids, id) }
+func without[T comparable](list []T, ids ...T) []T {
+	listed := func(id T) bool { return slices.Contains(ids, id) }
 	if !slices.ContainsFunc(list, listed) {
 		return list
 	}
 	return slices.DeleteFunc(slices.Clone(list), listed)
 }
 
-func union(list []sim.NodeID, ids ...sim.NodeID) []sim.NodeID {
+func union[T comparable](list []T, ids ...T) []T {
 	return slices.Concat(list, without(ids, list...))
 }

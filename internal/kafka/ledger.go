@@ -38,7 +38,8 @@ func (h BatchHook) call(s *sim.Step, p TopicPartition, b *Batch) {
 
 type committedLog struct {
 	partitionLog
-	epoch int32 // of the latest leader
+	epoch      int32 // of the latest leader
+	firstEpoch int32 // earlier ones belong to a deleted topic
 }
 
 type placedBatch struct {
@@ -57,7 +58,7 @@ func NewLedger(w *sim.World, hooks Hooks, brokers ...sim.NodeID) *Ledger {
 		}
 	})
 	sim.On(w, func(s *sim.Step, f HighWatermarkAdvanced) {
-		if watches(s) {
+		if watches(s) && f.Epoch >= l.log(f.Partition).firstEpoch {
 			for _, b := range f.Batches {
 				l.record(s, f.Partition, f.Epoch, b)
 			}
@@ -68,7 +69,23 @@ func NewLedger(w *sim.World, hooks Hooks, brokers ...sim.NodeID) *Ledger {
 			log.start = max(log.start, f.Start)
 		}
 	})
+	sim.On(w, func(s *sim.Step, f TopicDeleted) {
+		if watches(s) {
+			l.forgetTopic(f)
+		}
+	})
 	return l
+}
+
+// forgetTopic empties the logs of a deleted topic. Their batches do not count as lost.
+func (l *Ledger) forgetTopic(f TopicDeleted) {
+	for index := range int32(f.Partitions) {
+		p := TopicPartition{f.Topic, index}
+		if log := l.log(p); log.firstEpoch < f.NextEpoch {
+			*log = committedLog{epoch: f.NextEpoch, firstEpoch: f.NextEpoch}
+			l.undecided = slices.DeleteFunc(l.undecided, func(b placedBatch) bool { return b.partition == p })
+		}
+	}
 }
 
 // Batches returns the committed batches of a partition, regardless of retention and compaction.

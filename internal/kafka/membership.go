@@ -57,7 +57,7 @@ func (q *JoinGroupRequest) serve(b *Broker, reply func(Response)) {
 		return
 	}
 	switch m, err := g.findMember(q.MemberID, q.InstanceID); {
-	case q.SessionTimeout <= 0:
+	case !b.rules.allowsSession(q.SessionTimeout):
 		reply(refuseJoin(InvalidSessionTimeout, q.MemberID))
 	case q.ProtocolType == "" || len(g.members) > 0 && q.ProtocolType != g.protocolType,
 		g.findCommonProtocol(q.Protocols, m) < 0:
@@ -89,12 +89,35 @@ func (g *group) admit(q *JoinGroupRequest, predecessor *member, reply func(Respo
 		g.protocolType, g.notBefore = q.ProtocolType, g.log.now()+g.log.broker.config.RebalanceDelay
 	}
 	if predecessor != nil {
-		g.refuseWaiting(predecessor, FencedInstanceID)
-		g.members[slices.Index(g.members, predecessor)] = m
-	} else {
-		g.members = append(g.members, m)
+		g.replaceMember(q, predecessor, m, reply)
+		return
 	}
+	g.members = append(g.members, m)
 	g.join(q, m, reply)
+}
+
+// replaceMember lets a static member take over its predecessor's assignment within the generation (KIP-345), unless a rebalance is
+// under way or the group's protocol would change.
+func (g *group) replaceMember(q *JoinGroupRequest, predecessor, m *member, reply func(Response)) {
+	// It names the previous leader, so that a returning one computes no assignment, which a stable group would ignore.
+	response := g.describeGeneration(m)
+	g.refuseWaiting(predecessor, FencedInstanceID)
+	g.members[slices.Index(g.members, predecessor)] = m
+	m.subscribe(q)
+	if g.phase != stable || g.electProtocol() != g.protocol {
+		g.join(q, m, reply)
+		return
+	}
+	m.assignment = predecessor.assignment
+	m.heardAt = g.log.now()
+	g.log.broker.emit(MemberRemoved{g.name, predecessor.id, "its instance has returned"})
+	g.log.appendState(groupRecord, encode(g.code))
+	g.log.awaitState(func(err Code) {
+		if err != None {
+			response = refuseJoin(err, "")
+		}
+		reply(response)
+	})
 }
 
 // isRepeatedJoin reports whether the member has only missed its response. The leader of a stable group rejoins in order
@@ -104,9 +127,13 @@ func (g *group) isRepeatedJoin(q *JoinGroupRequest, m *member) bool {
 	return g.phase != joining && (g.phase != stable || m != g.members[0]) && slices.EqualFunc(q.Protocols, m.protocols, same)
 }
 
-func (g *group) join(q *JoinGroupRequest, m *member, reply func(Response)) {
+func (m *member) subscribe(q *JoinGroupRequest) {
 	m.protocols, m.sessionTimeout = q.Protocols, q.SessionTimeout
 	m.rebalanceTimeout = cmp.Or(max(q.RebalanceTimeout, 0), q.SessionTimeout)
+}
+
+func (g *group) join(q *JoinGroupRequest, m *member, reply func(Response)) {
+	m.subscribe(q)
 	g.startRebalance()
 	g.refuseWaiting(m, RebalanceInProgress)
 	m.join = reply
@@ -131,6 +158,7 @@ func (q *SyncGroupRequest) serve(b *Broker, reply func(Response)) {
 		return
 	}
 	g.refuseWaiting(m, RebalanceInProgress)
+	m.absent = false
 	switch m.sync = reply; {
 	case g.phase == stable:
 		g.sendAssignment(m)

@@ -3,13 +3,18 @@ package kafka
 import (
 	"cmp"
 	"slices"
+	"unicode/utf8"
 )
+
+// MaxOffsetMetadata is Kafka's default for offset.metadata.max.bytes, which despite its name counts characters.
+const MaxOffsetMetadata = 4096
 
 // storedOffset is the record of an offset commit.
 type storedOffset struct {
 	GroupOffset
-	group string
-	batch *Batch // that holds the record; not stored
+	group       string
+	incarnation int32  // of the topic
+	batch       *Batch // that holds the record; not stored
 }
 
 func (o *storedOffset) code(c *codec) {
@@ -18,6 +23,7 @@ func (o *storedOffset) code(c *codec) {
 	codeInt(c, &o.Offset)
 	codeInt(c, &o.LeaderEpoch)
 	codeString(c, &o.Metadata)
+	codeTrailingInt(c, &o.incarnation)
 }
 
 func findOffset(list []*storedOffset, group string, p TopicPartition) int {
@@ -97,7 +103,11 @@ func (g *group) commitOffsets(batch Batch, offsets []GroupOffset, reply func(Res
 			response.Errs[i] = UnknownTopicOrPartition
 			continue
 		}
-		stored := storedOffset{GroupOffset: o, group: g.name}
+		if utf8.RuneCountInString(o.Metadata) > MaxOffsetMetadata {
+			response.Errs[i] = OffsetMetadataTooLarge
+			continue
+		}
+		stored := storedOffset{GroupOffset: o, group: g.name, incarnation: g.log.broker.Incarnation(o.Partition.Topic)}
 		batch.Records = append(batch.Records, Record{Key: []byte(offsetRecord), Value: encode(stored.code)})
 	}
 	if len(batch.Records) > 0 {
@@ -128,6 +138,8 @@ func (q *OffsetFetchRequest) serve(b *Broker, reply func(Response)) {
 }
 
 func (c *groupCoordinator) readOffsets(q *OffsetFetchRequest) *OffsetFetchResponse {
+	isOfDeletedTopic := func(o *storedOffset) bool { return o.incarnation < c.log.broker.Incarnation(o.Partition.Topic) }
+	c.offsets = slices.DeleteFunc(c.offsets, isOfDeletedTopic)
 	partitions := q.Partitions
 	for _, o := range c.offsets {
 		if q.Partitions == nil && o.group == q.Group {

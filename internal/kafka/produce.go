@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
+// These bound a batch whatever its topic allows, since the journal stores both forms in one entry.
 const (
-	maxBatchBytes = 1<<20 + 12 // Kafka's default for message.max.bytes
-	// maxExpandedBytes bounds a batch after decompression, since the journal stores it as one entry.
-	maxExpandedBytes = 8 << 20
+	MaxEncodedBytes  = 6 << 20
+	MaxExpandedBytes = 8 << 20 // after decompression
 )
 
 func (q *ProduceRequest) serve(b *Broker, reply func(Response)) {
@@ -54,14 +54,14 @@ func (l *leader) validateBatch(q *ProduceRequest, b *Batch) Code {
 		return InvalidRecord
 	case l.topic.Compact && slices.ContainsFunc(b.Records, func(r Record) bool { return r.Key == nil }):
 		return InvalidRecord
-	case b.size() > maxBatchBytes || b.expandedSize() > maxExpandedBytes:
+	case b.size() > min(l.topic.MaxBatchBytes, MaxEncodedBytes) || b.expandedSize() > MaxExpandedBytes:
 		return MessageTooLarge
 	}
 	return None
 }
 
 func (l *leader) appendFromClient(batch *Batch, acks int16, deadline time.Duration, done func(Produced)) {
-	stored, err := l.producers.check(batch)
+	stored, err := l.producers.check(batch, &l.broker.rules)
 	switch {
 	case acks == AcksAll && l.underMinISR():
 		done(refuseBatch(NotEnoughReplicas))

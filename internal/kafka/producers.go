@@ -66,7 +66,7 @@ func (t *producerTable) endTransaction(p *producerState, marker *Batch) {
 }
 
 // check returns the original of a retried batch, or the reason why a new one cannot be appended.
-func (t *producerTable) check(b *Batch) (original *Batch, err Code) {
+func (t *producerTable) check(b *Batch, rules *Rules) (original *Batch, err Code) {
 	if b.Producer.ID <= 0 {
 		return nil, None
 	}
@@ -78,6 +78,10 @@ func (t *producerTable) check(b *Batch) (original *Batch, err Code) {
 			}
 			next = old.Sequence + old.Count
 		}
+	}
+	// Kafka's verification of a transaction's first write keeps the order of those.
+	if isUnknown := len(p.recent) == 0 && p.ended == 0; isUnknown && rules.AnyFirstSequence && !b.Transactional {
+		next = max(b.Sequence, 0)
 	}
 	switch {
 	case b.Producer.Epoch < p.epoch:

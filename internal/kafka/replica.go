@@ -14,7 +14,7 @@ type replica struct {
 
 	// Written by updateReplica only.
 	name   TopicPartition
-	topic  *Topic         // nil until the broker has acted on the partition's metadata
+	topic  *TopicConfig   // nil until the broker has acted on the partition's metadata
 	state  PartitionState // may lag behind the image
 	hosted bool
 	leader *leader // nil unless this broker leads
@@ -41,7 +41,7 @@ func (b *Broker) reconcile() {
 	for i := range b.peers {
 		b.refreshPeer(&b.peers[i])
 	}
-	b.completeCreations()
+	b.completeChanges()
 	b.committed = true // parked fetches may have lost their leader
 }
 

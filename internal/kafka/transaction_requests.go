@@ -90,6 +90,9 @@ type verifyTxnRequest struct {
 
 func (q *verifyTxnRequest) serve(b *Broker, reply func(Response)) {
 	b.updateTransaction(q.Txn.ID, func(t *transaction) Code {
+		if b.image.isDeleted(q.Partition) { // if it exists again, this coordinator would skip its marker
+			return UnknownTopicOrPartition
+		}
 		if !q.Txn.V2 {
 			return t.verifyPartition(q.Txn.Producer, q.Partition)
 		}

@@ -16,6 +16,7 @@ var Words = &trace.Words{
 		say(`BrokerStarted\{epoch (\d+)`, "starts with broker epoch $1"),
 		say(`BrokerRegistered\{(\S+) epoch (\d+)`, "registers $1 with broker epoch $2"),
 		say(`PartitionChanged\{(\S+) (.*)\}`, "decides as controller that $1 has $2", "partition $1"),
+		say(`TopicDeleted\{(\S+)\}`, "deletes the topic $1"),
 		say(`LeadsPartition\{(\S+) epoch (\d+) from offset (\d+)`, "leads $1 in epoch $2, from offset $3", "partition $1"),
 		say(`FollowsPartition\{(\S+) leader (\S+) epoch (\d+)`, "follows $2 for $1 in epoch $3"),
 		say(`ISRProposed\{(\S+) (.*)\}`, "proposes the ISR $2 for $1", "partition $1"),

@@ -3,6 +3,7 @@ package kafka
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/seedbed-sim/seedbed/guest"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 )
 
@@ -35,6 +36,7 @@ func (x *exchange) serveJoinGroup(in *kmsg.JoinGroupRequest) {
 		q.Protocols = append(q.Protocols, model.Named{Name: p.Name, Data: p.Metadata})
 	}
 	submit(x, q, func(r *model.JoinGroupResponse) {
+		x.cluster.members[r.MemberID] = memberClient{x.clientID, "/" + guest.Address(x.Peer())}
 		out := &kmsg.JoinGroupResponse{
 			ErrorCode: int16(r.Err), Generation: r.Generation, ProtocolType: orNull(r.ProtocolType), Protocol: orNull(r.Protocol),
 			LeaderID: r.Leader, MemberID: r.MemberID,

@@ -1,6 +1,8 @@
 package kafka
 
 import (
+	"fmt"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
@@ -15,7 +17,7 @@ func (x *exchange) serveProduce(in *kmsg.ProduceRequest) {
 	var validity []model.Code // of each batch; only the valid ones are submitted
 	for _, t := range in.Topics {
 		for _, p := range t.Partitions {
-			batch, code := decodeBatch(p.Records)
+			batch, code := x.admitBatch(t.Topic, p.Records)
 			if validity = append(validity, code); code == model.None {
 				x.countReceived(measureBatch(&batch))
 				q.Partitions = append(q.Partitions, model.ProducePartition{Partition: partitionOf(t.Topic, p.Partition), Batch: batch})
@@ -27,7 +29,7 @@ func (x *exchange) serveProduce(in *kmsg.ProduceRequest) {
 		for _, produced := range r.Partitions {
 			x.cluster.countUse(produced.Err, true)
 		}
-		switch out := buildProduceResponse(in, validity, r.Partitions); {
+		switch out := x.buildProduceResponse(in, validity, r.Partitions); {
 		case in.Acks != 0:
 			x.respond(out)
 		case findError(out) != model.None: // the only way to tell a producer that expects no response
@@ -38,7 +40,31 @@ func (x *exchange) serveProduce(in *kmsg.ProduceRequest) {
 	})
 }
 
-func buildProduceResponse(in *kmsg.ProduceRequest, validity []model.Code, results []model.Produced) *kmsg.ProduceResponse {
+// admitBatch decodes a batch, and applies the configs of its topic that concern the encoding.
+func (x *exchange) admitBatch(topic string, raw []byte) (model.Batch, model.Code) {
+	t := x.FindTopic(topic)
+	if t != nil && len(raw) > t.MaxBatchBytes {
+		return model.Batch{}, model.MessageTooLarge
+	}
+	batch, code := decodeBatch(raw)
+	if code == model.MessageTooLarge {
+		x.cluster.run.Unsupported(fmt.Sprintf("a batch of more than %d MiB, or %d MiB once decompressed", maxBatchBytes>>20, maxInflatedBytes>>20))
+	}
+	if code == model.None && t != nil && t.LogAppendTime {
+		stampBatch(&batch, unixMillis(x.env.Now()))
+	}
+	return batch, code
+}
+
+// findAppendTime returns -1 unless the topic has LogAppendTime. A retry gets the time of its original.
+func (b *broker) findAppendTime(p model.TopicPartition, offset int64) int64 {
+	if batch := b.FindBatch(p, offset); batch != nil && len(batch.Records) > 0 && b.FindTopic(p.Topic).LogAppendTime {
+		return batch.Records[0].Timestamp
+	}
+	return -1
+}
+
+func (x *exchange) buildProduceResponse(in *kmsg.ProduceRequest, validity []model.Code, results []model.Produced) *kmsg.ProduceResponse {
 	out := kmsg.NewPtrProduceResponse()
 	for _, t := range in.Topics {
 		topic := kmsg.ProduceResponseTopic{Topic: t.Topic}
@@ -47,9 +73,10 @@ func buildProduceResponse(in *kmsg.ProduceRequest, validity []model.Code, result
 			if result.Err == model.None {
 				result = takeNext(&results)
 			}
-			p.Partition, p.ErrorCode, p.BaseOffset = asked.Partition, int16(result.Err), -1
+			p.Partition, p.ErrorCode, p.BaseOffset = asked.Partition, x.encodeCode(result.Err), -1
 			if result.Err == model.None {
 				p.BaseOffset, p.LogStartOffset = result.Offset, result.LogStart
+				p.LogAppendTime = x.findAppendTime(partitionOf(t.Topic, p.Partition), result.Offset)
 			}
 			topic.Partitions = append(topic.Partitions, p)
 		}
@@ -85,7 +112,7 @@ func (x *exchange) serveFetch(in *kmsg.FetchRequest) {
 		for _, t := range in.Topics {
 			topic := kmsg.FetchResponseTopic{Topic: t.Topic}
 			for _, p := range t.Partitions {
-				topic.Partitions = append(topic.Partitions, encodeFetched(p.Partition, takeNext(&results)))
+				topic.Partitions = append(topic.Partitions, x.encodeFetched(p.Partition, takeNext(&results)))
 			}
 			out.Topics = append(out.Topics, topic)
 		}
@@ -93,9 +120,9 @@ func (x *exchange) serveFetch(in *kmsg.FetchRequest) {
 	})
 }
 
-func encodeFetched(index int32, f model.Fetched) kmsg.FetchResponseTopicPartition {
+func (x *exchange) encodeFetched(index int32, f model.Fetched) kmsg.FetchResponseTopicPartition {
 	p := kmsg.NewFetchResponseTopicPartition()
-	p.Partition, p.ErrorCode, p.HighWatermark, p.RecordBatches = index, int16(f.Err), -1, []byte{}
+	p.Partition, p.ErrorCode, p.HighWatermark, p.RecordBatches = index, x.encodeCode(f.Err), -1, []byte{}
 	if f.Err != model.None {
 		return p
 	}

@@ -44,7 +44,29 @@ func listAPIs(transactionVersion int) []api {
 		newAPI(0, 4, (*exchange).serveAddOffsetsToTxn),
 		newAPI(0, endTxnV2-withheld, (*exchange).serveEndTxn),
 		newAPI(0, endTxnV2-withheld, (*exchange).serveTxnOffsetCommit),
+		newAPI(0, 5, (*exchange).serveDeleteTopics),
+		newAPI(0, 3, (*exchange).serveCreatePartitions),
+		newAPI(0, 4, (*exchange).serveDescribeConfigs),
+		newAPI(0, 2, (*exchange).serveAlterConfigs),
+		newAPI(0, 1, (*exchange).serveIncrementalAlterConfigs),
+		newAPI(0, 0, (*exchange).serveDescribeCluster),
+		newAPI(0, 5, (*exchange).serveListGroups),
+		newAPI(0, 5, (*exchange).serveDescribeGroups),
+		newAPI(0, 1, (*exchange).serveSASLHandshake),
+		newAPI(0, 2, (*exchange).serveSASLAuthenticate),
 	}
+}
+
+// refusedAPIs are advertised although they are unsupported. Otherwise a client would fail without sending them, and no finding could
+// name the cause. Requests that clients use only if they are offered, such as telemetry, must not be listed.
+var refusedAPIs = []kmsg.Key{
+	kmsg.DeleteRecords, kmsg.DeleteGroups, kmsg.OffsetDelete, kmsg.DescribeACLs, kmsg.CreateACLs, kmsg.DeleteACLs,
+	kmsg.DescribeLogDirs, kmsg.AlterReplicaLogDirs, kmsg.ElectLeaders, kmsg.AlterPartitionAssignments, kmsg.ListPartitionReassignments,
+	kmsg.CreateDelegationToken, kmsg.RenewDelegationToken, kmsg.ExpireDelegationToken, kmsg.DescribeDelegationToken,
+	kmsg.DescribeClientQuotas, kmsg.AlterClientQuotas, kmsg.DescribeUserSCRAMCredentials, kmsg.AlterUserSCRAMCredentials,
+	kmsg.DescribeProducers, kmsg.DescribeTransactions, kmsg.ListTransactions, kmsg.WriteTxnMarkers,
+	kmsg.DescribeQuorum, kmsg.UpdateFeatures, kmsg.UnregisterBroker, kmsg.ListConfigResources,
+	kmsg.ShareGroupHeartbeat, kmsg.ShareGroupDescribe, kmsg.ShareFetch, kmsg.ShareAcknowledge,
 }
 
 func newAPI[Q kmsg.Request](oldest, newest int16, serve func(*exchange, Q)) api {
@@ -68,7 +90,11 @@ func (c *cluster) listVersions() (keys []kmsg.ApiVersionsResponseApiKey) {
 		}
 		keys = append(keys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(a.key), MinVersion: a.oldest, MaxVersion: a.newest})
 	}
-	return keys
+	for _, key := range refusedAPIs {
+		keys = append(keys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(key), MaxVersion: key.Request().MaxVersion()})
+	}
+	// A client that insists on KIP-848 sends version 0, while franz-go falls back to classic groups unless it finds version 1.
+	return append(keys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(kmsg.ConsumerGroupHeartbeat)})
 }
 
 func (x *exchange) serveAPIVersions(*kmsg.ApiVersionsRequest) {
@@ -88,6 +114,8 @@ func (x *exchange) encodeCode(code model.Code) int16 {
 		code = model.InvalidProducerEpoch
 	case code == model.OffsetNotAvailable && x.version < 5:
 		code = model.LeaderNotAvailable
+	case code == storageError && (x.key == kmsg.Fetch && x.version < 6 || x.key == kmsg.Produce && x.version < 4):
+		code = model.NotLeaderOrFollower
 	}
 	return int16(code)
 }

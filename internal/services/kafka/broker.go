@@ -27,7 +27,7 @@ type broker struct {
 // Start implements sim.Node.
 func (b *broker) Start(env sim.Env) {
 	b.env, b.delayed = env, map[uint64]func(){}
-	b.server = service.Listen(env, brokerPort, func(c *service.Conn) func() { return b.accept(c).serveRequests })
+	b.server = service.Listen(env, brokerPort, b.acceptTCP)
 	b.Broker.Start(env)
 }
 
@@ -47,6 +47,14 @@ func (b *broker) Timeout(env sim.Env, t sim.Timer) {
 	} else if !b.server.Timeout(t) {
 		b.Broker.Timeout(env, t)
 	}
+}
+
+func (b *broker) acceptTCP(conn *service.Conn) (readable func()) {
+	if c := b.cluster; c.TLS {
+		host := c.addresses[c.brokerID(b.env.ID())-1].Host
+		conn.StartTLS([]string{host, c.name}, c.run.Unsupported)
+	}
+	return b.accept(conn).serveRequests
 }
 
 // accept turns clients away from a broker that is still starting: Kafka opens its port only once it has the cluster's metadata.

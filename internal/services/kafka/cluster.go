@@ -21,6 +21,7 @@ type cluster struct {
 	settings  model.Config
 	brokers   map[sim.NodeID]*broker        // the latest incarnations
 	faults    map[sim.NodeID][]*activeFault // in force, in the order of their injection
+	members   map[string]memberClient       // by member ID
 	ledger    *model.Ledger
 	trimmed   []model.TopicPartition // that retention has deleted from
 	trails    *trails
@@ -32,6 +33,7 @@ func (d *deployment) startCluster(r *service.Run) *cluster {
 	c := &cluster{
 		deployment: d, run: r, settings: model.Config{Brokers: r.Nodes, Flush: d.Fsync},
 		brokers: map[sim.NodeID]*broker{}, faults: map[sim.NodeID][]*activeFault{}, trails: newTrails(r.Run),
+		members: map[string]memberClient{},
 	}
 	if len(d.Pipelines) > 0 { // otherwise a stuck consumer would be excused by outwaiting its records
 		c.settings.RetentionPaused = func() bool { return r.World.Now() >= r.QuietFrom() }
@@ -67,7 +69,8 @@ func (c *cluster) instance() *service.Instance {
 }
 
 func (c *cluster) newBroker(id sim.NodeID) sim.Node {
-	c.brokers[id] = &broker{Broker: model.NewBroker(c.settings), cluster: c}
+	rules := model.Rules{MinISR: c.MinISR, MinSession: c.MinSessionTimeout, MaxSession: maxSessionTimeout, AnyFirstSequence: true}
+	c.brokers[id] = &broker{Broker: model.NewBrokerWithRules(c.settings, rules), cluster: c}
 	return c.brokers[id]
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/contract/authority"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 )
 
@@ -37,12 +38,20 @@ type config struct {
 	TransactionVersion int                    `yaml:"transaction_version" range:"1..2" doc:"1 is the protocol before KIP-890. Default: 2."`
 	MaxTotalMB         int                    `yaml:"max_total_mb" range:"1..1048576" example:"256" doc:"The MiB that programs may produce. Default: 64."`
 	Pipelines          []pipelineConfig       `yaml:"pipelines" example:"[{from: orders, to: invoices}]" doc:"Guarantees to check."`
+
+	MinISR            int           `yaml:"min_insync_replicas" range:"1..9" example:"1" doc:"For topics that do not set it. Default: a majority."`
+	MinSessionTimeout time.Duration `yaml:"min_session_timeout" example:"6s" doc:"The shortest session of a group member. Default: any."`
+	SASL              *saslConfig   `yaml:"sasl" example:"{users: {alice: secret}}" doc:"Clients must authenticate."`
+	TLS               bool          `yaml:"tls" doc:"Clients must use TLS. All nodes trust the brokers' certificates."`
 }
+
+// maxSessionTimeout is Kafka's default for group.max.session.timeout.ms.
+const maxSessionTimeout = 30 * time.Minute
 
 type topicConfig struct {
 	Partitions      int           `yaml:"partitions" spec:"short" range:"1..1024" example:"3" doc:"Default: 1."`
 	Replicas        int           `yaml:"replicas" range:"1..9" example:"3" doc:"Default: 3, or all brokers if there are fewer."`
-	MinISR          int           `yaml:"min_insync_replicas" range:"1..9" example:"2" doc:"Default: a majority of the replicas."`
+	MinISR          int           `yaml:"min_insync_replicas" range:"1..9" example:"2" doc:"Default: that of the service."`
 	UncleanElection bool          `yaml:"unclean_leader_election" doc:"A replica that is not in sync may become the leader."`
 	Retention       time.Duration `yaml:"retention" doc:"How long records are kept. Default: forever."`
 	Compact         bool          `yaml:"compact" doc:"Only the latest record of each key is kept."`
@@ -79,7 +88,10 @@ type deployment struct {
 	name      string
 	addresses []kmsg.MetadataResponseBroker // by broker ID, from 1
 	apis      []api
+	scram     map[string]*scramServer // by mechanism
 }
+
+func (d *deployment) nameSetting(field string) string { return "services." + d.name + "." + field }
 
 // destructiveFaults damage synced data, which takes an operator to repair.
 var destructiveFaults = []string{"wipe", "replace_disk", "bit_rot", "misdirected_write", "read_error"}
@@ -103,11 +115,14 @@ func (c *config) Open(name string) (*service.Service, error) {
 	}
 	list := strings.Join(brokers, ",")
 	s.Env = map[string]string{"KAFKA_BROKERS": list, "KAFKA_BOOTSTRAP_SERVERS": list}
+	if c.TLS {
+		maps.Copy(s.Env, authority.Env())
+	}
 	return s, nil
 }
 
 func (c *config) deploy(name string) *deployment {
-	d := &deployment{config: c, name: name, apis: listAPIs(c.TransactionVersion)}
+	d := &deployment{config: c, name: name, apis: listAPIs(c.TransactionVersion), scram: newSCRAMServers(c.SASL)}
 	for id := int32(1); int(id) <= c.Brokers; id++ {
 		d.addresses = append(d.addresses, kmsg.MetadataResponseBroker{NodeID: id, Host: fmt.Sprint(name, id), Port: brokerPort})
 	}
@@ -127,7 +142,13 @@ func (c *config) buildTopic(name string) model.Topic {
 }
 
 func (c *config) validate() error {
-	var errs []error
+	if c.MinISR > c.Brokers {
+		return service.Errorf("min_insync_replicas", "must be at most the number of brokers, %d", c.Brokers)
+	}
+	if c.MinSessionTimeout > maxSessionTimeout {
+		return service.Errorf("min_session_timeout", "must be at most the longest session, %v; Kafka's default is 6s", maxSessionTimeout)
+	}
+	errs := []error{c.SASL.validate()}
 	for _, name := range c.topicNames() {
 		errs = append(errs, c.validateTopic("topics."+name, c.buildTopic(name)), c.Topics[name].Feed.validate("topics."+name+".feed"))
 	}

@@ -25,6 +25,7 @@ type stream interface {
 type connection struct {
 	stream
 	*broker
+	login
 	muted   bool // a request is in progress, or the client is throttled
 	serving bool // serveRequests is on the stack
 }
@@ -55,7 +56,13 @@ func (c *connection) serveRequests() {
 }
 
 func (c *connection) serveFrame(frame []byte) error {
+	if c.bareTokens {
+		return c.serveBareToken(frame)
+	}
 	r, err := decodeRequest(frame)
+	if err == nil {
+		err = c.checkLogin(r.key)
+	}
 	if err != nil {
 		return err
 	}
@@ -109,6 +116,13 @@ func (x *exchange) respond(r kmsg.Response) {
 	default:
 		x.sendThrottled(r)
 	}
+}
+
+// respondAndClose leaves the connection muted, so that no request behind this one is served.
+func (x *exchange) respondAndClose(r kmsg.Response) {
+	r.SetVersion(x.version)
+	x.Send(encodeResponse(x.correlationID, r))
+	x.Close()
 }
 
 // sendThrottled follows KIP-219: a recent client gets its response at once and is then ignored for a while; an old one gets it late.

@@ -28,11 +28,11 @@ func TestABadFrameEndsOnlyItsConnection(t *testing.T) {
 		for want, input := range map[string][]byte{
 			"a frame of more than 8 MiB": {0xff, 0xff, 0xff, 0xff},
 			"a frame without a header":   {0, 0, 0, 0},
-			"a TLS handshake":            {22, 3, 1, 0},
+			"TLS, which needs tls: true": {22, 3, 1, 0},
 			"a malformed header":         withSize([]byte{0, 0, 0, 9, 0, 0, 0, 1, 0, 99}),
 			"a malformed Produce v9":     withSize(encodeRequest(produce("a", "x"))[sizeBytes:40]),
 			"API key 999":                withSize([]byte{3, 231, 0, 0, 0, 0, 0, 1, 0, 0}),
-			"DeleteTopics v3":            encodeRequest(&kmsg.DeleteTopicsRequest{Version: 3}),
+			"DeleteGroups v1":            encodeRequest(&kmsg.DeleteGroupsRequest{Version: 1}),
 		} {
 			bad := c.connect(1)
 			c.unsupported = nil
@@ -47,13 +47,13 @@ func TestABadFrameEndsOnlyItsConnection(t *testing.T) {
 func TestAnUnsupportedRequestGetsKafkasError(t *testing.T) {
 	runCluster(t, smallConfig(), func(c *testCluster) {
 		p := c.connect(1)
-		assert.Equal(t, unsupportedVersion, findError(p.call(&kmsg.SASLHandshakeRequest{Version: 1})))
+		assert.Equal(t, unsupportedVersion, findError(p.call(&kmsg.DescribeACLsRequest{Version: 1})))
 		p.output = nil
 		p.write(encodeRequest(&kmsg.ApiVersionsRequest{Version: 99}))
 		r, err := decodeResponse(&kmsg.ApiVersionsRequest{}, p.output[sizeBytes:])
 		require.NoError(t, err)
 		assert.Equal(t, unsupportedVersion, findError(r))
-		assert.Equal(t, []string{"SASLHandshake v1"}, c.unsupported)
+		assert.Equal(t, []string{"DescribeACLs v1"}, c.unsupported)
 	})
 }
 
@@ -126,7 +126,7 @@ func FuzzConnection(f *testing.F) {
 			c.connect(1).write(frame)
 			c.connect(1).write(withSize(frame))
 			defaultConfig().DescribeKafka(frame, frame)
-			require.Equal(t, model.None, findError(c.connect(1).call(produce("a", "x"))))
+			c.connect(1).expect(model.None, initProducer("")) // the frame may have deleted any topic
 		})
 	})
 }

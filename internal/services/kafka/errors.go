@@ -13,14 +13,17 @@ import (
 
 // Codes that only the front end returns.
 const (
-	unknownServerError     model.Code = -1
-	corruptMessage         model.Code = 2
-	replicaNotAvailable    model.Code = 9
-	networkException       model.Code = 13
-	unsupportedVersion     model.Code = 35
-	notController          model.Code = 41
-	storageError           model.Code = 56
-	fetchSessionIDNotFound model.Code = 70
+	unknownServerError       model.Code = -1
+	corruptMessage           model.Code = 2
+	replicaNotAvailable      model.Code = 9
+	networkException         model.Code = 13
+	unsupportedSASLMechanism model.Code = 33
+	illegalSASLState         model.Code = 34
+	unsupportedVersion       model.Code = 35
+	notController            model.Code = 41
+	storageError             model.Code = 56
+	saslAuthenticationFailed model.Code = 58
+	fetchSessionIDNotFound   model.Code = 70
 )
 
 // nameCode prefers the model's names, since kerr has the former name of NOT_LEADER_OR_FOLLOWER.
@@ -65,6 +68,18 @@ var retriableErrors = []errorSet{
 	{kmsg.AddOffsetsToTxn, transactionErrors},
 	{kmsg.TxnOffsetCommit, coordinatorErrors},
 	{kmsg.EndTxn, transactionErrors},
+}
+
+// convertInternalError returns the code that Kafka sends in place of one that it keeps from clients, since not all of them retry it.
+// Those stay in retriableErrors because saved plans have them.
+func convertInternalError(code model.Code) model.Code {
+	switch code {
+	case networkException:
+		return model.NotEnoughReplicas
+	case replicaNotAvailable:
+		return model.NotLeaderOrFollower
+	}
+	return code
 }
 
 // ambiguousErrors are those that a broker may return for a write that takes effect.
@@ -113,8 +128,8 @@ func buildFailure(q model.Request, actual model.Response, code model.Code) model
 		return &model.SyncGroupResponse{Err: code}
 	case *model.OffsetFetchRequest:
 		return failOffsetFetch(q, code)
-	case *model.CreateTopicsRequest:
-		return failAll(len(q.Topics))
+	case *model.ChangeTopicsRequest:
+		return failAll(len(q.Changes))
 	case *model.OffsetCommitRequest:
 		return failAll(len(q.Offsets))
 	case *model.TxnOffsetCommitRequest:

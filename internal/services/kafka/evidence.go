@@ -19,6 +19,7 @@ func (d *deployment) isUsed() string { return "a program uses a topic of " + d.n
 func (d *deployment) movesRecords() string {
 	return "a program produces or fetches records of " + d.name
 }
+func (d *deployment) isLoggedInto() string { return "a program authenticates to " + d.name }
 func (d *deployment) lacksTopic() string   { return d.name + " is asked for a missing topic" }
 func (d *deployment) unknownTopic() string { return "rejected by " + d.name + ": " }
 
@@ -40,6 +41,12 @@ func (d *deployment) stateEvidence() []harness.Evidence {
 		Summary: "no record passed through " + d.name,
 		Detail:  "services." + d.name + ": no program produced or fetched a record; correct the topic, or give it a feed",
 	}}
+	if d.SASL != nil {
+		list = append(list, harness.Evidence{
+			Point: d.isLoggedInto(), Summary: "no program authenticated to " + d.name,
+			Detail: d.nameSetting("sasl") + ": no program authenticated; give the programs one of its users, or remove it",
+		})
+	}
 	for i := range d.Pipelines {
 		list = append(list, d.statePipelineEvidence(i)...)
 	}

@@ -194,7 +194,7 @@ func init() {
 		c.Ordinal("count", &f.Count, maxCount)
 	}, func(d *nemesis.Drawing) RetriableError {
 		set := drawFavouring(d, retriableErrors, 3)
-		return RetriableError{drawTarget(d), set.name(), nameCode(drawOne(d, set.codes)), drawCount(d)}
+		return RetriableError{drawTarget(d), set.name(), nameCode(convertInternalError(drawOne(d, set.codes))), drawCount(d)}
 	})
 	registerRequestFault("kafka_server_error", func(f *UnknownServerError, c *nemesis.Codec) {
 		c.Target(&f.Target)

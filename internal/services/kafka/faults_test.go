@@ -51,6 +51,26 @@ func TestEachRetriableErrorIsInjected(t *testing.T) {
 	})
 }
 
+func TestInternalErrorsNeverReachClients(t *testing.T) {
+	space := nemesis.DefaultSpace("kafka")
+	space.Faults = []nemesis.FaultKind{nemesis.Always("kafka_error", 20)}
+	drawn := map[string]bool{}
+	for seed := range uint64(50) {
+		for _, e := range space.Draw(seed).Faults {
+			drawn[e.Fault.(RetriableError).Code] = true
+		}
+	}
+	assert.Contains(t, drawn, "CORRUPT_MESSAGE")
+	assert.NotContains(t, drawn, "NETWORK_EXCEPTION")
+	assert.NotContains(t, drawn, "REPLICA_NOT_AVAILABLE")
+	runCluster(t, smallConfig(), func(c *testCluster) {
+		c.injectFault(RetriableError{Request: "Fetch", Code: nameCode(storageError)}, 1)
+		old := fetch("a", 0, 0)
+		old.Version = 5
+		c.connect(1).expect(model.NotLeaderOrFollower, old)
+	})
+}
+
 func TestThrottlingDelaysOldClientsAndMutesNewOnes(t *testing.T) {
 	runCluster(t, smallConfig(), func(c *testCluster) {
 		c.injectFault(QuotaThrottle{By: time.Second}, 1)

@@ -22,11 +22,9 @@ func cutFrame(input []byte) ([]byte, error) {
 	}
 	switch size := int64(binary.BigEndian.Uint32(input)); {
 	case input[0] == 22 && input[1] == 3:
-		return nil, errors.New("a TLS handshake")
+		return nil, errors.New("TLS, which needs tls: true")
 	case size > maxRequestBytes:
 		return nil, fmt.Errorf("a frame of more than %d MiB", maxRequestBytes>>20)
-	case size < minRequestBytes:
-		return nil, errors.New("a frame without a header")
 	case int64(len(input)) < sizeBytes+size:
 		return nil, nil
 	default:
@@ -51,6 +49,9 @@ func (r *request) String() string {
 }
 
 func decodeRequest(frame []byte) (*request, error) {
+	if len(frame) < minRequestBytes {
+		return nil, errors.New("a frame without a header")
+	}
 	in := kbin.Reader{Src: frame}
 	r := &request{key: kmsg.Key(in.Int16()), version: in.Int16(), correlationID: in.Int32(), clientID: orEmpty(in.NullableString())}
 	if !in.Ok() {

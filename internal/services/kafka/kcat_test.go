@@ -67,6 +67,7 @@ func (l *loopback) kcat(input, args string) string {
 	const tick = 5 * time.Millisecond
 	ctx, cancel := context.WithTimeout(l.t.Context(), 2*time.Minute)
 	defer cancel()
+	args = "-X security.protocol=sasl_plaintext -X sasl.mechanism=SCRAM-SHA-512 -X sasl.username=alice -X sasl.password=secret " + args
 	var stdout, stderr strings.Builder
 	command := exec.CommandContext(ctx, "kcat", strings.Fields(fmt.Sprintf("-F %s -m 60 -b 127.0.0.1:%d %s", os.DevNull, l.addresses[0].Port, args))...)
 	command.Stdin, command.Stdout, command.Stderr = strings.NewReader(input), &stdout, &stderr
@@ -102,6 +103,7 @@ func TestKcat(t *testing.T) {
 	}
 	settings := defaultConfig()
 	settings.Topics = map[string]topicConfig{"a": {Partitions: 3}}
+	settings.SASL = &saslConfig{Users: map[string]string{"alice": "secret"}}
 	runCluster(t, settings, func(c *testCluster) {
 		l := c.serveOnLoopback()
 		metadata := l.kcat("", "-L")

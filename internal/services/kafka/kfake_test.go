@@ -28,6 +28,7 @@ func runScript(ask asker) {
 	scriptLog(ask)
 	scriptGroup(ask)
 	scriptTransactions(ask)
+	scriptAdmin(ask)
 }
 
 func scriptTopics(ask asker) {

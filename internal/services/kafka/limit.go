@@ -20,7 +20,7 @@ func (x *exchange) countReceived(bytes int) {
 	c := x.cluster
 	c.received += int64(bytes)
 	if limit := int64(cmp.Or(c.MaxTotalMB, defaultMaxTotalMB)); c.received > limit<<20 {
-		c.run.ExceedLimit("services."+c.name+".max_total_mb",
+		c.run.ExceedLimit(c.nameSetting("max_total_mb"),
 			fmt.Sprintf("%s has received more than %d MiB after a request of %s", c.name, limit, c.run.Name(x.Peer())))
 	}
 }

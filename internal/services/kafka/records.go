@@ -22,20 +22,22 @@ import (
 const (
 	batchMagic = 2
 
-	lengthAt      = 8
-	leaderEpochAt = 12
-	magicAt       = 16
-	checksumAt    = 17
-	attributesAt  = 21 // the checksum covers the batch from here
+	lengthAt       = 8
+	leaderEpochAt  = 12
+	magicAt        = 16
+	checksumAt     = 17
+	attributesAt   = 21 // the checksum covers the batch from here
+	maxTimestampAt = 35
 
 	codecMask         = 0x07
+	logAppendTimeFlag = 0x08
 	transactionalFlag = 0x10
 	controlFlag       = 0x20
 )
 
 const (
-	maxBatchBytes    = 1<<20 + leaderEpochAt // message.max.bytes
-	maxInflatedBytes = 32 << 20
+	maxBatchBytes    = model.MaxEncodedBytes
+	maxInflatedBytes = model.MaxExpandedBytes
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -58,7 +60,7 @@ func decodeBatch(raw []byte) (model.Batch, model.Code) {
 		return model.Batch{}, model.InvalidRecord
 	}
 	data, err := decompress(header.Attributes&codecMask, header.Records)
-	if errors.Is(err, errInflated) {
+	if errors.Is(err, errInflated) || len(data) > maxInflatedBytes {
 		return model.Batch{}, model.MessageTooLarge
 	} else if err != nil {
 		return model.Batch{}, corruptMessage
@@ -95,7 +97,8 @@ var errInflated = errors.New("the records are too large")
 
 //seedbed:ok sync all runs share the decoder, and DecodeAll keeps no state between calls
 var sharedZstd = sync.OnceValue(func() *zstd.Decoder {
-	d, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxInflatedBytes)) // the options are valid
+	const maxWindowBytes = 32 << 20                                        // a stream may declare a window that is larger than its content
+	d, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxWindowBytes)) // the options are valid
 	return d
 })
 
@@ -146,6 +149,17 @@ func appendBatch(out []byte, b *model.Batch) []byte {
 	binary.BigEndian.PutUint64(out[start:], uint64(b.Offset))
 	binary.BigEndian.PutUint32(out[start+leaderEpochAt:], uint32(b.LeaderEpoch))
 	return out
+}
+
+// stampBatch gives all records the broker's time. In the encoding, a flag makes the header's timestamp override theirs.
+func stampBatch(b *model.Batch, timestamp int64) {
+	for i := range b.Records {
+		b.Records[i].Timestamp = timestamp
+	}
+	b.Raw = bytes.Clone(b.Raw)
+	binary.BigEndian.PutUint16(b.Raw[attributesAt:], binary.BigEndian.Uint16(b.Raw[attributesAt:])|logAppendTimeFlag)
+	binary.BigEndian.PutUint64(b.Raw[maxTimestampAt:], uint64(timestamp))
+	sealBatch(b.Raw)
 }
 
 func sealBatch(raw []byte) {
