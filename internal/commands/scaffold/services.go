@@ -16,6 +16,7 @@ var knownServices = []struct {
 	describe func(*source) []string
 }{
 	{regexp.MustCompile(`^github\.com/(aws/aws-sdk-go(-v2)?/service/s3|minio/minio-go(/v\d+)?)$`), (*source).describeS3},
+	{kafkaClients, (*source).describeKafka},
 }
 
 // describeServices returns the lines for the services whose clients are among a program's dependencies.
@@ -33,6 +34,21 @@ func (s *source) describeS3() []string {
 		"s3: # at https://s3:9000, which the AWS SDK finds in its environment",
 		"  tls: true",
 		"  buckets: [" + strings.Join(collect.Map(s.findBuckets(), strconv.Quote), ", ") + "] # list those that must exist at the start",
+	}
+}
+
+var kafkaClients = regexp.MustCompile(
+	`^github\.com/((IBM|Shopify)/sarama|twmb/franz-go/pkg/kgo|segmentio/kafka-go|confluentinc/confluent-kafka-go(/v\d+)?/kafka)$`)
+
+func (*source) describeKafka() []string {
+	return []string{
+		"kafka: # at kafka:9092, and in KAFKA_BROKERS. These are Kafka's defaults; use those of your cluster",
+		"  auto_create_topics: true",
+		"  min_insync_replicas: 1",
+		"  min_session_timeout: 6s",
+		"  # topics: {orders: {partitions: 3, feed: 5}} # a feed gives consumers records",
+		"  # sasl: {users: {alice: secret}}",
+		"  # tls: true",
 	}
 }
 
