@@ -133,7 +133,7 @@ func (n *node) awaitLaunch() *execution {
 // none, and only has an idle machine call Options.Launch. It is for World.Do.
 func Notify(env sim.Env, number int) { kernel.Notify(env, number) }
 
-// Address is the address of a node, as its programs see it.
+// Address is the address of a node, as its programs see it until the fault new_address moves it.
 func Address(id sim.NodeID) string { return kernel.Address(id) }
 
 // Signal sends a signal to the program of a node, such as 15 for SIGTERM: what a service manager does to stop it. Once it has

@@ -38,7 +38,7 @@ func (s *Stack) ListenBy(port uint16, families ...Family) (*Listener, error) {
 }
 
 func (l *Listener) addFamily(f Family) error {
-	b := &inet.Binding{Addr: inet.Addr{IP: f.nodeIP(l.stack.id), Port: l.port}, ReuseAddr: true}
+	b := &inet.Binding{Addr: inet.Addr{IP: l.stack.nodeIP(f, l.stack.id), Port: l.port}, ReuseAddr: true}
 	if err := l.stack.inner.Bind(b); err != nil {
 		return err
 	}

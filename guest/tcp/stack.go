@@ -49,29 +49,32 @@ const (
 // unixIP stands for the family Unix. No node has this address.
 var unixIP = inet.IPv6(0)
 
-func (f Family) nodeIP(id sim.NodeID) inet.IP {
+func (s *Stack) nodeIP(f Family, id sim.NodeID) inet.IP {
 	if f == Unix {
 		return unixIP
 	}
-	return inet.NodeIP(id, f == Four)
+	return s.addresses.Current(id, f == Four)
 }
 
 // Stack is the TCP of one incarnation of a node.
 type Stack struct {
-	id    sim.NodeID
-	inner *tcp.Stack
+	id        sim.NodeID
+	inner     *tcp.Stack
+	addresses *inet.Addresses
 }
 
 // New returns the TCP of a node that has just started.
-func New(p *sim.Proc) *Stack { return &Stack{p.ID(), tcp.New(p, quickTiming)} }
+func New(p *sim.Proc) *Stack {
+	return &Stack{p.ID(), tcp.New(p, quickTiming), sim.SharedOf[inet.Addresses](p)}
+}
 
 // Dial begins to connect to a node's port. Connected tells how it went.
 func (s *Stack) Dial(to sim.NodeID, port uint16) *Conn { return s.DialBy(Four, to, port) }
 
 // DialBy is Dial by an address of this kind: only listeners that have one answer.
 func (s *Stack) DialBy(f Family, to sim.NodeID, port uint16) *Conn {
-	from := inet.Binding{Addr: inet.Addr{IP: f.nodeIP(s.id)}, ReuseAddr: true}
-	inner, err := s.inner.Dial(from, to, inet.Addr{IP: f.nodeIP(to), Port: port}, connOptions)
+	from := inet.Binding{Addr: inet.Addr{IP: s.nodeIP(f, s.id)}, ReuseAddr: true}
+	inner, err := s.inner.Dial(from, to, inet.Addr{IP: s.nodeIP(f, to), Port: port}, connOptions)
 	if err != nil {
 		return &Conn{inner: s.inner.Failed(linux.EADDRINUSE), family: f, local: Addr{Node: s.id}, remote: Addr{to, port}}
 	}

@@ -191,8 +191,8 @@ func (r *resolver) checkService(s *cluster.Service, openErr error) error {
 		return r.ErrorAt(s.Field()+"."+field.Path, "%s", field.Text)
 	case openErr != nil:
 		return r.ErrorAt(s.Field(), "%v", openErr)
-	case !hostName.MatchString(s.Name):
-		return r.ErrorAt(s.Field(), "%q is not a host name, which has letters, digits and hyphens; for example: %s", s.Name, s.Kind.Name)
+	case !isDomainName(s.Name):
+		return r.ErrorAt(s.Field(), "%q is not a host name, which has letters, digits, hyphens and dots; for example: %s", s.Name, s.Kind.Name)
 	case r.Maelstrom.Workload != "":
 		return r.ErrorAt(s.Field(), "a Maelstrom workload brings its own services; remove either services or maelstrom")
 	case r.cluster.CountNodes() > mostNodes:
@@ -233,8 +233,8 @@ func (r *resolver) checkGroups() error {
 		case g.runsLoad: // the fields that it is made of have their own checks
 			continue
 		case g.path == "":
-		case !hostName.MatchString(g.Name):
-			return r.ErrorAt(at, "%q is not a host name, which has letters, digits and hyphens; for example: store", g.Name)
+		case !isDomainName(g.Name):
+			return r.ErrorAt(at, "%q is not a host name, which has letters, digits, hyphens and dots; for example: store", g.Name)
 		case slices.Contains(builtinPlaceholders, g.Name):
 			return r.ErrorAt(at, "{%s} is a built-in placeholder; rename the group", g.Name)
 		case slices.ContainsFunc(r.groups[:i], func(other *group) bool { return strings.EqualFold(other.Name, g.Name) }):
@@ -269,7 +269,7 @@ func (r *resolver) checkGroup(g *group) error {
 	case g.Ready.Port != 0 && g.Ready.Log.Regexp != nil:
 		return r.ErrorAt(r.fieldOf(g, "ready"), "needs exactly one of port and log; for example: ready: {port: 8080}")
 	}
-	return nil
+	return r.checkSRV(g)
 }
 
 func (r *resolver) checkVersions(g *group) error {

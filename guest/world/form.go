@@ -199,6 +199,8 @@ func groupsForm() form {
 		optional("independent_nodes", "The group's nodes are not expected to communicate with each other.", flagForm()),
 		optional("output", "Rules for the lines that this group prints.", listForm(lineForm())),
 		optional("faults", "The kinds of faults that affect this group, or none.", groupFaultsForm()),
+		optional("srv", "The port of each service in the group's SRV records. Default: ready.port, or the lowest that a node listens on.",
+			mapForm("{raft: 7000}", integerForm("7000", "a port", 1, 65535))),
 		optional("after", "Groups that must be ready before this one starts.", orList(textForm("store"))),
 	}, processFields(), lifecycleFields())}
 	return mapForm("{store: {program: ./cmd/store, nodes: 3}, app: {program: ./cmd/app}}", group)

@@ -45,6 +45,8 @@ type Group struct {
 
 	Forward     map[string]string `yaml:"forward"`
 	GracePeriod *time.Duration    `yaml:"grace_period"`
+	// SRV has the port of each service, for the records _SERVICE._tcp.GROUP.
+	SRV map[string]uint16 `yaml:"srv"`
 }
 
 // Groups are in the order in which their nodes are numbered.

@@ -129,18 +129,18 @@ func (r *resolver) addGroups() {
 func (r *resolver) addGroup(g *group) {
 	r.applyDefaults(g)
 	g.resolved = &cluster.Group{
-		Name: g.Name, Tolerates: g.tolerated(), Faults: cluster.GroupFaults(g.Faults),
+		Name: g.Name, Tolerates: g.tolerated(), Faults: cluster.GroupFaults(g.Faults), SRV: g.SRV,
 		Memory: int64(g.Memory), SpareArgs: g.SpareArgs, Ready: cluster.Readiness{Port: g.Ready.Port, Log: g.Ready.Log.Regexp},
 		MayRollBack: g.Rollback == nil || *g.Rollback, Independent: g.IndependentNodes, RunsLoad: g.runsLoad,
 	}
 	for i, n := range g.Nodes {
 		if n.counted && g.Name != "" {
-			n.Name = g.Name + strconv.Itoa(i+1)
+			n.Name = nameMember(g.Name, i+1)
 		}
 		g.resolved.Founders = append(g.resolved.Founders, r.addNode(g, n))
 	}
 	for i := range min(g.Spares, mostNodes) {
-		g.resolved.Spares = append(g.resolved.Spares, r.addNode(g, Node{Name: cmp.Or(g.Name, "n") + strconv.Itoa(len(g.Nodes)+i+1)}))
+		g.resolved.Spares = append(g.resolved.Spares, r.addNode(g, Node{Name: nameMember(cmp.Or(g.Name, "n"), len(g.Nodes)+i+1)}))
 	}
 	r.addRules(g.path, g.Output, g.resolved)
 	r.groups = append(r.groups, g)

@@ -12,7 +12,7 @@ import (
 
 // warnings are about the parts of a spec that have no effect. They are no errors, since released versions accept them.
 func (r *resolver) warnings() []error {
-	list := slices.Concat(r.warnOfLiteralPlaceholders(), r.warnOfProcesses())
+	list := slices.Concat(r.warnOfLiteralPlaceholders(), r.warnOfProcesses(), r.warnOfStaleAddresses())
 	for _, name := range slices.Sorted(maps.Keys(r.Settings)) {
 		if !slices.Contains(r.cluster.UsedSettings, name) {
 			list = append(list, r.ErrorAt("settings."+name, "%s", cluster.DescribeUnusedSetting(name)))
@@ -25,7 +25,7 @@ func (r *resolver) warnings() []error {
 }
 
 // listPlaceholder matches one such as {members:{name}:7000}.
-var listPlaceholder = regexp.MustCompile(`\{[\pL_][\w-]*:[^ {}]*(?:\{\w+\}[^ {}]*)+\}`)
+var listPlaceholder = regexp.MustCompile(`\{[\pL_][\w.-]*:[^ {}]*(?:\{\w+\}[^ {}]*)+\}`)
 
 // warnOfLiteralPlaceholders lists the placeholders in arguments and variables that are not replaced. The program may want them.
 func (r *resolver) warnOfLiteralPlaceholders() (list []error) {

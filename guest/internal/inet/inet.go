@@ -2,11 +2,12 @@
 //
 // It carries no packets. TCP and UDP ask it which node has an address, and send to that node through the simulator.
 //
-// Node k has the addresses 10.0.0.k and fd00::10.0.0.k; 10.0.1.0 follows 10.0.0.255.
+// Node k starts with the addresses 10.0.0.k and fd00::10.0.0.k; 10.0.1.0 follows 10.0.0.255.
 package inet
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/sim"
@@ -47,7 +48,7 @@ func FromBytes(b []byte) IP {
 	return IP{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])}
 }
 
-// NodeIP returns a node's IPv4 or IPv6 address.
+// NodeIP returns a node's first IPv4 or IPv6 address.
 func NodeIP(id sim.NodeID, is4 bool) IP {
 	if is4 {
 		return IPv4(network4 | uint32(id))
@@ -62,6 +63,20 @@ func (ip IP) Append16(b []byte) []byte {
 
 // Append4 appends the last 4 bytes of the address.
 func (ip IP) Append4(b []byte) []byte { return binary.BigEndian.AppendUint32(b, ip.Low32()) }
+
+// Format4 returns the last 4 bytes in dotted decimal form.
+func (ip IP) Format4() string {
+	b := ip.Append4(nil)
+	return fmt.Sprintf("%d.%d.%d.%d", b[0], b[1], b[2], b[3])
+}
+
+// Parse4 is the inverse of Format4.
+func Parse4(text string) (IP, bool) {
+	var b [4]byte
+	_, err := fmt.Sscanf(text, "%d.%d.%d.%d", &b[0], &b[1], &b[2], &b[3])
+	ip := FromBytes(b[:])
+	return ip, err == nil && ip.Format4() == text
+}
 
 // Low32 returns the last 4 bytes as a number.
 func (ip IP) Low32() uint32 { return uint32(ip.lo) }
@@ -91,15 +106,18 @@ type Addr struct {
 type Host struct {
 	ID    sim.NodeID
 	Peers []sim.NodeID // the other nodes that have an address, sorted
+
+	Addresses *Addresses
 }
 
-// Find returns the node that has an address, or false if none has.
+// Find returns the node that has an address, or false if none has. An abandoned address of another node still leads there,
+// and that node drops the packets.
 func (h *Host) Find(ip IP) (sim.NodeID, bool) {
 	if ip.IsLoopback() {
 		return h.ID, true
 	}
-	id := sim.NodeID(ip.lo & hostMask)
-	if ip != NodeIP(id, ip.Is4()) {
+	id := h.Addresses.FindOwner(ip)
+	if id == sim.Nobody || id == h.ID && h.Addresses.IsAbandoned(ip) {
 		return sim.Nobody, false
 	}
 	if _, isPeer := slices.BinarySearch(h.Peers, id); !isPeer && id != h.ID {
@@ -107,6 +125,9 @@ func (h *Host) Find(ip IP) (sim.NodeID, bool) {
 	}
 	return id, true
 }
+
+// IPv4 returns the address of the host's Ethernet interface.
+func (h *Host) IPv4() IP { return h.Addresses.Current(h.ID, true) }
 
 // IsLocal reports whether the host itself has an address.
 func (h *Host) IsLocal(ip IP) bool {
@@ -118,7 +139,7 @@ func (h *Host) IsLocal(ip IP) bool {
 func (h *Host) Source(to IP) IP {
 	switch {
 	case !to.IsLoopback():
-		return NodeIP(h.ID, to.Is4())
+		return h.Addresses.Current(h.ID, to.Is4())
 	case to.Is4():
 		return Loopback4
 	}

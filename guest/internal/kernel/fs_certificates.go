@@ -59,7 +59,7 @@ func (fs *fileSystem) provideIdentity() {
 
 // listOwnNames returns the host name, the address, and every other name that resolves to the machine.
 func (m *Machine) listOwnNames() []string {
-	names := []string{m.config.Name, Address(m.ID())}
+	names := []string{m.config.Name, m.net.host.IPv4().Format4()}
 	for _, name := range slices.Sorted(maps.Keys(m.config.Hosts)) {
 		if m.config.Hosts[name] == m.ID() {
 			names = append(names, name)

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel/dns"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/vfs"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 const (
@@ -94,10 +95,16 @@ http-alt 8080/tcp webcache
 
 func (m *Machine) formatHosts() string {
 	var hosts strings.Builder
-	fmt.Fprintf(&hosts, "127.0.0.1 localhost\n%s %s\n", Address(m.ID()), m.config.Name)
+	fmt.Fprintf(&hosts, "127.0.0.1 localhost\n%s %s\n", m.net.host.IPv4().Format4(), m.config.Name)
+	usesDNS := sim.SharedOf[dns.Zone](m.Proc).ReplacesHosts && !m.hasOwnResolver()
+	add := func(id sim.NodeID, name string) {
+		if !usesDNS || !dns.IsDomainName(name) {
+			fmt.Fprintf(&hosts, "%s %s\n", m.net.host.Addresses.Current(id, true).Format4(), name)
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(m.config.Hosts)) {
 		if name != m.config.Name {
-			fmt.Fprintf(&hosts, "%s %s\n", Address(m.config.Hosts[name]), name)
+			add(m.config.Hosts[name], name)
 		}
 	}
 	for _, alias := range slices.Sorted(maps.Keys(m.config.Aliases)) {
@@ -105,10 +112,18 @@ func (m *Machine) formatHosts() string {
 			continue
 		}
 		for _, id := range m.config.Aliases[alias] {
-			fmt.Fprintf(&hosts, "%s %s\n", Address(id), alias)
+			add(id, alias)
 		}
 	}
 	return hosts.String()
+}
+
+// hasOwnResolver reports whether Config.Files may direct lookups away from the machine's name server.
+func (m *Machine) hasOwnResolver() bool {
+	return slices.ContainsFunc([]string{"etc/resolv.conf", "etc/nsswitch.conf"}, func(name string) bool {
+		_, replaced := m.config.Files[name]
+		return replaced
+	})
 }
 
 const timeZoneDirectory = "usr/share/zoneinfo"

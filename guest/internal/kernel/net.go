@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel/dns"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel/netdev"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel/sockopt"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
@@ -21,6 +22,7 @@ type network struct {
 	host    inet.Host
 	tcp     *tcp.Stack
 	udp     *udp.Stack
+	names   *dns.Server // nil until the first query
 
 	unixNames map[unixName]*unixSocket
 	carriers  []*unixSocket // includes every socket that has files in its queue
@@ -37,7 +39,7 @@ func newNetwork(m *Machine) *network {
 	peers := slices.Compact(slices.Sorted(maps.Values(m.config.Hosts)))
 	peers = slices.DeleteFunc(peers, func(id sim.NodeID) bool { return id == m.ID() })
 	n := &network{
-		machine: m, host: inet.Host{ID: m.ID(), Peers: peers},
+		machine: m, host: inet.Host{ID: m.ID(), Peers: peers, Addresses: sim.SharedOf[inet.Addresses](m.Proc)},
 		tcp: tcp.New(m.Proc, tcp.Linux), udp: udp.New(m.Proc), unixNames: map[unixName]*unixSocket{},
 	}
 	n.tcp.LoopbackOnly = m.config.LoopbackOnly
@@ -52,6 +54,13 @@ func (n *network) tick()                      { n.tcp.Tick() }
 // receive takes a message from a node, and returns false if it is no packet.
 func (n *network) receive(from sim.NodeID, msg sim.Message) bool {
 	return n.tcp.Receive(from, msg) || n.udp.Receive(from, msg)
+}
+
+func (n *network) openNameServer() *dns.Server {
+	if n.names == nil {
+		n.names = dns.NewServer(n.machine.Proc, n.machine.config.Hosts, n.machine.config.Aliases)
+	}
+	return n.names
 }
 
 func (n *network) chargeLoopback() { n.machine.current.charge(loopbackCost) }
@@ -86,12 +95,12 @@ func (m *Machine) findListeningPorts(matches func(inet.IP) bool) (ports []uint16
 	return ports
 }
 
-// Address is the IPv4 address of a node.
+// Address is the first IPv4 address of a node.
 func Address(id sim.NodeID) string {
 	if id == sim.Nobody {
 		return "0.0.0.0"
 	}
-	return fmt.Sprintf("10.%d.%d.%d", id>>16&255, id>>8&255, id&255)
+	return inet.NodeIP(id, true).Format4()
 }
 
 // decodeAddr decodes a struct sockaddr_in or sockaddr_in6, which must be of a family.
@@ -184,13 +193,13 @@ func (n *network) describeInterface(c *call) (int64, error) {
 	case !netdev.CanDescribe(request):
 		return c.unsupported(fmt.Sprintf("%#x", request), linux.ENOTTY)
 	}
-	return 0, netdev.Describe(n.host.ID, request, c.bytesAt(address, linux.IfreqSize))
+	return 0, netdev.Describe(n.host.IPv4(), request, c.bytesAt(address, linux.IfreqSize))
 }
 
 // listInterfaces fills the buffer of a struct ifconf with whole entries. Without a buffer it reports the size for all.
 func (c *call) listInterfaces(b []byte) {
 	request, _ := linux.Decode[linux.Ifconf](b)
-	list := netdev.ListAddresses(c.net.host.ID)
+	list := netdev.ListAddresses(c.net.host.IPv4())
 	if request.Buffer != 0 {
 		room := int(max(request.Length, 0))
 		list = list[:min(len(list), room-room%linux.IfreqSize)]
@@ -262,7 +271,7 @@ func (s *netlinkSocket) receive(m *message) (int, error) {
 
 func (s *netlinkSocket) send(m *message) (int, error) {
 	s.maybeAutobind()
-	replies, refused := netdev.AnswerNetlink(s.net.host.ID, s.port, m.data)
+	replies, refused := netdev.AnswerNetlink(s.net.host.IPv4(), s.port, m.data)
 	s.queue = append(s.queue, replies...)
 	for _, kind := range refused {
 		s.net.machine.ReportUnsupported(fmt.Sprintf("netlink(request %d)", kind))

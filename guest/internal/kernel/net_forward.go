@@ -29,7 +29,7 @@ func (s *tcpSocket) maybeForward(from inet.IP, to inet.Addr) (inet.IP, inet.Addr
 		return from, to
 	}
 	s.forwarded = &loopbackNames{local: from, peer: to}
-	target := inet.NodeIP(node, true)
+	target := s.net.host.Addresses.Current(node, true)
 	return s.net.host.Source(target), inet.Addr{IP: target, Port: port}
 }
 

@@ -145,7 +145,7 @@ func decodeTimeout(timeout *time.Duration, value []byte) error {
 
 func (s *socketState) setDevice(value []byte) error {
 	name, _, _ := bytes.Cut(value, []byte{0})
-	if len(name) > 0 && !netdev.Exists(s.net.host.ID, string(name)) {
+	if len(name) > 0 && !netdev.Exists(s.net.host.IPv4(), string(name)) {
 		return linux.ENODEV
 	}
 	s.device = string(name)

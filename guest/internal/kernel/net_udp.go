@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
-	"github.com/seedbed-sim/seedbed/guest/internal/kernel/dns"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel/netdev"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel/sockopt"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
@@ -194,9 +193,9 @@ func (s *udpSocket) transmit(source inet.IP, to inet.Addr, data []byte) error {
 	case !found:
 		return s.inner.Send(source, to, data) // it is lost
 	case node != host.ID:
-	case to == nameServer && !s.net.udp.HasReceiver(to, from):
+	case to == nameServer && (!s.net.udp.HasReceiver(to, from) || s.net.openNameServer().ReplacesHosts(data)):
 		s.net.chargeLoopback()
-		if reply := dns.Answer(data, s.net.machine.config.Aliases); reply != nil {
+		if reply := s.net.openNameServer().Answer(data); reply != nil {
 			s.net.udp.Receive(node, &udp.Datagram{From: to, To: from, Data: reply})
 		}
 		return nil

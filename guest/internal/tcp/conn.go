@@ -28,8 +28,9 @@ type Conn struct {
 	readClosed   bool
 	ephemeral    bool // Dial chose the port
 
-	in  incoming
-	out outgoing
+	in    incoming
+	out   outgoing
+	split splitter
 	timers
 
 	order    uint64        // breaks ties between alarms
@@ -197,6 +198,9 @@ func (c *Conn) Write(b []byte) (int, error) {
 	case c.state != open:
 		return 0, linux.EAGAIN
 	}
+	if c.out.sent >= c.out.written {
+		c.split.beginBurst(c.stack.middlebox.findSegmentSize(c.stack.id, c.key.peer))
+	}
 	done := 0
 	for done < len(b) && c.failure == nil && c.out.freeSpace() > 0 { // on loopback, sending frees the buffer at once
 		done += c.out.write(b[done:])
@@ -246,6 +250,7 @@ func (c *Conn) Close() {
 	case c.state == dialling:
 		c.becomeFailed(linux.ECONNABORTED)
 	case !c.IsFinished() && (c.in.unread.Len() > 0 || c.options.ResetOnClose):
+		c.finishBurst()
 		c.reset(linux.ECONNABORTED)
 		c.stack.deliverLoopback()
 	case c.out.ended:

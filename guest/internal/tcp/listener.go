@@ -1,10 +1,12 @@
 package tcp
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // Listener accepts connections at an address.
@@ -30,6 +32,9 @@ func (s *Stack) Listen(b *inet.Binding, backlog int, o Options) (*Listener, erro
 		return nil, linux.EADDRINUSE
 	}
 	b.Listening = true
+	if !b.IP.IsLoopback() {
+		sim.SharedOf[ServerPorts](s.p).add(s.id, b.Port)
+	}
 	l := &Listener{Backlog: backlog, Options: o, stack: s, local: b}
 	s.listeners[b.Port] = append(s.listeners[b.Port], l)
 	return l, nil
@@ -97,4 +102,24 @@ func (l *Listener) enqueue(c *Conn) {
 	if l.Notify != nil {
 		l.Notify()
 	}
+}
+
+// ServerPorts records where the nodes of a world have listened for other nodes, in any incarnation: see sim.Shared.
+type ServerPorts struct{ lowest map[sim.NodeID]uint16 }
+
+func (p *ServerPorts) add(id sim.NodeID, port uint16) {
+	if p.lowest == nil {
+		p.lowest = map[sim.NodeID]uint16{}
+	}
+	p.lowest[id] = min(port, cmp.Or(p.lowest[id], port))
+}
+
+// Lowest returns the lowest port of these nodes, or 0 if none has listened.
+func (p *ServerPorts) Lowest(ids ...sim.NodeID) (lowest uint16) {
+	for _, id := range ids {
+		if port := p.lowest[id]; port != 0 {
+			lowest = min(port, cmp.Or(lowest, port))
+		}
+	}
+	return lowest
 }

@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
@@ -77,7 +78,7 @@ func (c *Conn) flush() {
 // flushAndSchedule sends what may leave, and sets the timers. Each call, packet and timer ends with it.
 func (c *Conn) flushAndSchedule(now time.Duration) {
 	if c.state == open {
-		c.maybeSend()
+		c.maybeSend(now)
 	}
 	if c.ackAt != never && c.isLoopback() {
 		c.send(carries, c.out.next, nil)
@@ -93,20 +94,32 @@ func (c *Conn) flushAndSchedule(now time.Duration) {
 			c.stack.enterTimeWait(c, now)
 		}
 	}
-	c.stack.alarms.set(c, min(c.ackAt, c.retryAt))
+	c.stack.alarms.set(c, min(c.ackAt, c.retryAt, cmp.Or(c.split.resumeAt, never)))
 }
 
 // maybeSend sends what the peer has room for. After a timeout that is one packet until the peer acknowledges it: if the peer is
 // unreachable, all others would be lost too.
-func (c *Conn) maybeSend() {
+func (c *Conn) maybeSend(now time.Duration) {
+	if c.split.resumeAt <= now {
+		c.split.resumeAt = 0
+	}
 	out := &c.out
-	for c.retries == 0 || out.next == out.acked {
+	for c.split.resumeAt == 0 && (c.retries == 0 || out.next == out.acked) {
 		data, last := out.packet(out.next)
 		if len(data) == 0 && !last {
 			return
 		}
-		out.next = c.sendData(out.next, data, last)
+		part := c.split.cut(data, now)
+		out.next = c.sendData(out.next, part, last && len(part) == len(data))
 		out.sent = max(out.sent, out.next)
+	}
+}
+
+// finishBurst sends the data that would have left already if it had not been split.
+func (c *Conn) finishBurst() {
+	if c.split.resumeAt != 0 {
+		c.split = splitter{}
+		c.maybeSend(c.stack.p.Elapsed())
 	}
 }
 

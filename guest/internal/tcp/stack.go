@@ -25,6 +25,9 @@ type Stack struct {
 	LoopbackOnly func(port uint16)
 
 	p         *sim.Proc
+	id        sim.NodeID
+	middlebox *Middlebox
+	addresses *inet.Addresses
 	timing    Timing
 	conns     map[key]*Conn
 	listeners map[uint16][]*Listener
@@ -47,6 +50,10 @@ type key struct {
 // New returns the TCP of a node that has just started.
 func New(p *sim.Proc, timing Timing) *Stack {
 	s := &Stack{p: p, timing: timing, conns: map[key]*Conn{}, listeners: map[uint16][]*Listener{}, number: p.Rand().Uint64()}
+	s.id = p.ID()
+	s.addresses = sim.SharedOf[inet.Addresses](p)
+	s.middlebox = sim.SharedOf[Middlebox](p)
+	s.middlebox.attach(s)
 	s.ports = inet.NewPorts(func() uint64 { return s.number })
 	return s
 }
@@ -99,11 +106,19 @@ func (s *Stack) hasConn(local, remote inet.Addr) bool {
 
 // Receive handles a message from a node, and reports whether it was a TCP packet.
 func (s *Stack) Receive(from sim.NodeID, msg sim.Message) bool {
-	m, ok := msg.(*packet)
-	if ok {
-		s.receive(from, m)
+	switch m := msg.(type) {
+	case *packet:
+		if s.middlebox.forwards(from, s.id, m) {
+			s.receive(from, m)
+		}
+	case *forgedReset:
+		if c := s.conns[m.flow.keyAt(s.id)]; c != nil {
+			c.handleReset()
+		}
+	default:
+		return false
 	}
-	return ok
+	return true
 }
 
 func (s *Stack) receive(from sim.NodeID, m *packet) {
@@ -126,6 +141,7 @@ func (s *Stack) maybeAnswer(from sim.NodeID, m *packet) {
 	remote := inet.Addr{IP: m.route.from, Port: m.from}
 	l := s.findListener(inet.Addr{IP: m.route.to, Port: m.port}, remote)
 	switch {
+	case s.addresses.IsAbandoned(m.route.to):
 	case l == nil:
 		onLoopback := func(l *Listener) bool { return l.local.IP.IsLoopback() }
 		if s.LoopbackOnly != nil && from != s.p.ID() && slices.ContainsFunc(s.listeners[m.port], onLoopback) {

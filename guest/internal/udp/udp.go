@@ -67,7 +67,9 @@ func (r *refusal) String() string { return fmt.Sprintf("udp %d is closed", r.to.
 func (s *Stack) Receive(from sim.NodeID, msg sim.Message) bool {
 	switch m := msg.(type) {
 	case *Datagram:
-		s.deliver(from, m)
+		if !sim.SharedOf[inet.Addresses](s.p).IsAbandoned(m.To.IP) {
+			s.deliver(from, m)
+		}
 	case *refusal:
 		if k := s.findSocket(m.from, m.to); k != nil && k.IsConnected() {
 			k.err = linux.ECONNREFUSED

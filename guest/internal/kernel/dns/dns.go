@@ -1,67 +1,91 @@
-// Package dns answers the queries that reach a machine's name server. It knows only the wildcard aliases, which /etc/hosts cannot
-// express, and denies every other name at once.
+// Package dns answers the queries that reach a machine's name server, with A, PTR and SRV records. It knows the cluster alone, and
+// denies every other name at once. Records have a TTL of 0.
 package dns
 
 import (
 	"encoding/binary"
 	"strings"
-
-	"github.com/seedbed-sim/seedbed/guest/internal/inet"
-	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// WildcardPrefix begins an alias that matches all names below a domain.
-const WildcardPrefix = "*."
-
-// The numbers of RFC 1035.
+// The numbers of RFC 1035 and RFC 2782.
 const (
 	headerSize       = 12
 	typeAndClassSize = 4
+	maxLabelSize     = 63
+	maxPlainSize     = 512  // of a response
+	maxExtendedSize  = 1200 // with EDNS; Go and glibc offer at least this
 
 	flagResponse           = 0x8000
 	flagRecursionDesired   = 0x0100
 	flagRecursionAvailable = 0x0080 // without it, resolvers take an empty answer for a referral, and retry
+	codeServerFailure      = 2
 	codeNameError          = 3
 
 	typeA       = 1
+	typePTR     = 12
+	typeSRV     = 33
 	classIN     = 1
 	namePointer = 0xc000
 )
 
 type header struct{ ID, Flags, Questions, Answers, Authorities, Additionals uint16 }
 
-type addressRecord struct {
+type recordHeader struct {
 	Name, Type, Class uint16
 	TTL               uint32
 	Length            uint16
-	Address           uint32
 }
 
-// Answer returns the response to a query, or nil if the query is malformed. A known name has records of type A only.
-func Answer(query []byte, aliases map[string][]sim.NodeID) []byte {
-	var asked header
-	_, err := binary.Decode(query, binary.BigEndian, &asked)
-	labels, nameEnd := decodeName(query)
+// serviceData is an SRV record without the name of its target.
+type serviceData struct{ Priority, Weight, Port uint16 }
+
+// query is a decoded query with its first question.
+type query struct {
+	header
+	name       string // in lower case, without the final dot
+	recordType uint16
+	question   []byte // as it was sent
+}
+
+// decodeQuery returns false if the query is malformed.
+func decodeQuery(b []byte) (q query, ok bool) {
+	_, err := binary.Decode(b, binary.BigEndian, &q.header)
+	labels, nameEnd := decodeName(b)
 	questionEnd := nameEnd + typeAndClassSize
-	if err != nil || questionEnd > len(query) || asked.Flags&flagResponse != 0 {
-		return nil
+	if err != nil || questionEnd > len(b) || q.Flags&flagResponse != 0 {
+		return q, false
 	}
-	h := header{ID: asked.ID, Flags: flagResponse | flagRecursionAvailable | asked.Flags&flagRecursionDesired, Questions: 1}
-	nodes := matchWildcard(labels, aliases)
-	switch {
-	case nodes == nil:
-		h.Flags |= codeNameError
-	case binary.BigEndian.Uint16(query[nameEnd:]) == typeA:
-		h.Answers = uint16(len(nodes))
+	q.name = strings.Join(labels, ".")
+	q.recordType = binary.BigEndian.Uint16(b[nameEnd:])
+	q.question = b[headerSize:questionEnd]
+	return q, true
+}
+
+// encodeResponse leaves out the records that do not fit. It does not mark the response as truncated, since there is no server
+// for a retry over TCP.
+func (q *query) encodeResponse(code uint16, records [][]byte) []byte {
+	room := maxPlainSize
+	if q.Additionals > 0 {
+		room = maxExtendedSize
 	}
-	reply, _ := binary.Append(nil, binary.BigEndian, h) // it cannot fail for a fixed size
-	reply = append(reply, query[headerSize:questionEnd]...)
-	for _, id := range nodes[:h.Answers] {
-		reply, _ = binary.Append(reply, binary.BigEndian, addressRecord{
-			Name: namePointer | headerSize, Type: typeA, Class: classIN, Length: 4, Address: inet.NodeIP(id, true).Low32(),
-		})
+	room -= headerSize + len(q.question)
+	h := header{ID: q.ID, Flags: flagResponse | flagRecursionAvailable | q.Flags&flagRecursionDesired | code, Questions: 1}
+	var answers []byte
+	for _, data := range records {
+		longer := appendFixed(answers, recordHeader{Name: namePointer | headerSize, Type: q.recordType, Class: classIN, Length: uint16(len(data))})
+		longer = append(longer, data...)
+		if len(longer) > room {
+			break
+		}
+		answers = longer
+		h.Answers++
 	}
-	return reply
+	return append(append(appendFixed(nil, h), q.question...), answers...)
+}
+
+func appendFixed[T header | recordHeader | serviceData](b []byte, value T) []byte {
+	b, _ = binary.Append(b, binary.BigEndian, value) // it cannot fail for a fixed size
+	return b
 }
 
 // decodeName returns the labels of the first question in lower case, and the offset after them, which may lie beyond the query.
@@ -75,12 +99,21 @@ func decodeName(query []byte) (labels []string, end int) {
 	return labels, end + 1
 }
 
-// matchWildcard returns the nodes of the most specific wildcard alias that matches a name.
-func matchWildcard(labels []string, aliases map[string][]sim.NodeID) []sim.NodeID {
-	for i := 1; i < len(labels); i++ {
-		if nodes := aliases[WildcardPrefix+strings.Join(labels[i:], ".")]; nodes != nil {
-			return nodes
+func appendName(b []byte, name string) []byte {
+	for label := range strings.SplitSeq(name, ".") {
+		b = append(append(b, byte(len(label))), label...)
+	}
+	return append(b, 0)
+}
+
+// IsDomainName reports whether resolvers send queries for a name. They find others only in /etc/hosts.
+func IsDomainName(name string) bool {
+	const digits = "0123456789"
+	for label := range strings.SplitSeq(strings.ToLower(name), ".") {
+		hasOtherCharacters := strings.Trim(label, "abcdefghijklmnopqrstuvwxyz_-"+digits) != ""
+		if label == "" || len(label) > maxLabelSize || hasOtherCharacters || strings.Trim(label, "-") != label {
+			return false
 		}
 	}
-	return nil
+	return strings.Trim(name, digits+".") != ""
 }

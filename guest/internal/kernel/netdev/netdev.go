@@ -9,7 +9,6 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // The indexes of the two interfaces.
@@ -33,9 +32,8 @@ type device struct {
 	scope             uint8
 }
 
-func listDevices(node sim.NodeID) []device {
+func listDevices(own inet.IP) []device {
 	const up = linux.IFF_UP | linux.IFF_RUNNING | linux.IFF_LOWER_UP
-	own := inet.NodeIP(node, true)
 	return []device{{
 		index: LoopbackIndex, name: "lo", mtu: 65536, flags: up | linux.IFF_LOOPBACK,
 		hardwareType: linux.ARPHRD_LOOPBACK, hardware: make([]byte, 6),
@@ -48,8 +46,8 @@ func listDevices(node sim.NodeID) []device {
 }
 
 // Exists reports whether a node has an interface of this name.
-func Exists(node sim.NodeID, name string) bool {
-	return slices.ContainsFunc(listDevices(node), func(d device) bool { return d.name == name })
+func Exists(own inet.IP, name string) bool {
+	return slices.ContainsFunc(listDevices(own), func(d device) bool { return d.name == name })
 }
 
 // properties return the value in a struct ifreq, by the request of ioctl.
@@ -70,12 +68,12 @@ func encodeAddress(ip inet.IP) []byte { return linux.SockaddrInet{IP: ip.Append4
 func CanDescribe(request uint32) bool { return properties[request] != nil }
 
 // Describe completes the struct ifreq in b.
-func Describe(node sim.NodeID, request uint32, b []byte) error {
+func Describe(own inet.IP, request uint32, b []byte) error {
 	r, _ := linux.Decode[linux.Ifreq](b)
 	name, _, _ := bytes.Cut(r.Name[:], []byte{0})
 	index := binary.LittleEndian.Uint32(r.Value[:])
 	byIndex := request == linux.SIOCGIFNAME
-	for _, d := range listDevices(node) {
+	for _, d := range listDevices(own) {
 		if byIndex && d.index == index || !byIndex && d.name == string(name) {
 			linux.Encode(b, d.fillRequest(request, r))
 			return nil
@@ -91,8 +89,8 @@ func (d device) fillRequest(request uint32, r linux.Ifreq) linux.Ifreq {
 }
 
 // ListAddresses returns the array of struct ifreq for SIOCGIFCONF.
-func ListAddresses(node sim.NodeID) (list []byte) {
-	for _, d := range listDevices(node) {
+func ListAddresses(own inet.IP) (list []byte) {
+	for _, d := range listDevices(own) {
 		list = linux.Append(list, d.fillRequest(linux.SIOCGIFADDR, linux.Ifreq{}))
 	}
 	return list

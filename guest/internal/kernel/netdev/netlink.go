@@ -3,12 +3,11 @@ package netdev
 import (
 	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
-	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // AnswerNetlink returns a datagram for each request that a socket with this port has sent, up to the first malformed one. It
 // refuses all but dumps of links, addresses and routes, and returns the types of those requests too.
-func AnswerNetlink(node sim.NodeID, port uint32, requests []byte) (replies [][]byte, refused []uint16) {
+func AnswerNetlink(own inet.IP, port uint32, requests []byte) (replies [][]byte, refused []uint16) {
 	for {
 		header, ok := linux.Decode[linux.Nlmsghdr](requests)
 		length := int(header.Length)
@@ -16,7 +15,7 @@ func AnswerNetlink(node sim.NodeID, port uint32, requests []byte) (replies [][]b
 			return replies, refused
 		}
 		r := reply{sequence: header.Sequence, port: port}
-		if header.Flags&linux.NLM_F_DUMP == 0 || !r.addDump(node, header.Type, requests[linux.NlmsghdrSize:length]) {
+		if header.Flags&linux.NLM_F_DUMP == 0 || !r.addDump(own, header.Type, requests[linux.NlmsghdrSize:length]) {
 			r.addMessage(linux.NLMSG_ERROR, 0, append(linux.Append(nil, -int32(linux.ENOTSUP)), requests[:length]...))
 			refused = append(refused, header.Type)
 		}
@@ -41,15 +40,15 @@ func (r *reply) addMessage(kind, flags uint16, body []byte) {
 }
 
 // addDump returns false if the type of the request is unknown.
-func (r *reply) addDump(node sim.NodeID, kind uint16, body []byte) bool {
+func (r *reply) addDump(own inet.IP, kind uint16, body []byte) bool {
 	family, _ := linux.Decode[uint8](body) // AF_UNSPEC if there is none
 	switch kind {
 	case linux.RTM_GETLINK:
-		r.addTable(linux.RTM_NEWLINK, linux.AF_UNSPEC, dumpLinks(node))
+		r.addTable(linux.RTM_NEWLINK, linux.AF_UNSPEC, dumpLinks(own))
 	case linux.RTM_GETADDR:
-		r.addTable(linux.RTM_NEWADDR, family, dumpAddresses(node))
+		r.addTable(linux.RTM_NEWADDR, family, dumpAddresses(own))
 	case linux.RTM_GETROUTE:
-		r.addTable(linux.RTM_NEWROUTE, family, dumpRoutes(node))
+		r.addTable(linux.RTM_NEWROUTE, family, dumpRoutes(own))
 	default:
 		return false
 	}
@@ -73,8 +72,8 @@ func appendAttribute(b []byte, kind uint16, data []byte) []byte {
 	return append(b, make([]byte, countPadding(len(data)))...)
 }
 
-func dumpLinks(node sim.NodeID) (entries [][]byte) {
-	for _, d := range listDevices(node) {
+func dumpLinks(own inet.IP) (entries [][]byte) {
+	for _, d := range listDevices(own) {
 		b := linux.Append(nil, linux.Ifinfomsg{Type: d.hardwareType, Index: d.index, Flags: d.flags})
 		b = appendAttribute(b, linux.IFLA_IFNAME, []byte(d.name+"\x00"))
 		b = appendAttribute(b, linux.IFLA_MTU, linux.Append(nil, d.mtu))
@@ -85,8 +84,8 @@ func dumpLinks(node sim.NodeID) (entries [][]byte) {
 }
 
 // dumpAddresses leaves out the node's IPv6 address, so that a program that looks for its own address finds exactly one.
-func dumpAddresses(node sim.NodeID) (entries [][]byte) {
-	for _, d := range listDevices(node) {
+func dumpAddresses(own inet.IP) (entries [][]byte) {
+	for _, d := range listDevices(own) {
 		b := linux.Append(nil, linux.Ifaddrmsg{
 			Family: linux.AF_INET, PrefixBits: prefixBits, Flags: linux.IFA_F_PERMANENT, Scope: d.scope, Index: d.index,
 		})
@@ -101,14 +100,14 @@ func dumpAddresses(node sim.NodeID) (entries [][]byte) {
 }
 
 // dumpRoutes returns the default route, whose gateway is no node, and the route to the other nodes.
-func dumpRoutes(node sim.NodeID) [][]byte {
+func dumpRoutes(own inet.IP) [][]byte {
 	encodeRoute := func(destinationBits, scope uint8, attribute uint16, ip []byte) []byte {
 		b := linux.Append(nil, linux.Rtmsg{
 			Family: linux.AF_INET, DestinationBits: destinationBits,
 			Table: linux.RT_TABLE_MAIN, Protocol: linux.RTPROT_BOOT, Scope: scope, Type: linux.RTN_UNICAST,
 		})
 		b = appendAttribute(b, attribute, ip)
-		b = appendAttribute(b, linux.RTA_PREFSRC, inet.NodeIP(node, true).Append4(nil))
+		b = appendAttribute(b, linux.RTA_PREFSRC, own.Append4(nil))
 		return appendAttribute(b, linux.RTA_OIF, linux.Append(nil, uint32(EthernetIndex)))
 	}
 	return [][]byte{

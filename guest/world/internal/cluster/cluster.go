@@ -65,6 +65,7 @@ type Group struct {
 	SpareArgs []string          // follow the arguments of a node that has joined
 	After     []*Group          // must be ready before this one starts
 	Ready     Readiness
+	SRV       map[string]uint16 // ports by the name of their service
 
 	Forwards    Forwards
 	GracePeriod *time.Duration // nil unless the spec sets it

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/placeholders"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/shellwords"
@@ -80,6 +81,7 @@ type launch struct {
 	// joinedWith are the members at the time that the node joined, itself included; nil for a founder. They stay the same at
 	// later starts: a node that crashed before it had written anything must bootstrap as it would have then.
 	joinedWith []sim.NodeID
+	addresses  *inet.Addresses // nil outside a run
 }
 
 // NodeOptions are what each node's program sees in its first version, with default settings.
@@ -159,7 +161,7 @@ func (c *Cluster) scopeOf(l launch) placeholders.Scope {
 			case name == "name":
 				return c.Nodes[l.id-1].Name, true
 			case name == "address":
-				return guest.Address(l.id), true
+				return l.addresses.Current(l.id, true).Format4(), true
 			case c.Plain:
 				return "", false
 			case name == "index":
@@ -173,12 +175,12 @@ func (c *Cluster) scopeOf(l launch) placeholders.Scope {
 			return c.Settings[name].defaultValue(), true
 		},
 		List: func(name string) (items []placeholders.Scope, ok bool) {
-			if items = c.listServiceNodes(name); items != nil {
+			if items = c.listServiceNodes(name, l.addresses); items != nil {
 				return items, true
 			}
 			ids, ok := c.listNodes(l, name)
 			for _, id := range ids {
-				items = append(items, c.Scope(id, l.settings))
+				items = append(items, c.scopeOf(launch{id: id, settings: l.settings, addresses: l.addresses}))
 			}
 			return items, ok
 		},

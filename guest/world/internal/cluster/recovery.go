@@ -23,6 +23,9 @@ func (r *Run) WithDeadline(wait harness.Progress) harness.Progress {
 	if !r.cluster.SkipsTCP {
 		wait.Grace = longestBackoff(r.Plan)
 	}
+	if silencesConnections(r.Plan) {
+		wait.Grace = keepAliveGrace
+	}
 	wait.Grace += r.cluster.longestShutdown()
 	return wait
 }

@@ -56,6 +56,7 @@ func (r *Run) build(nodes []guest.Options) {
 		expectAssertions(r.Run, v.program.Assertions)
 	}
 	watchAssertions(r.Run)
+	r.prepareNetwork()
 	countSettings(r.Run, c.UsedSettings)
 	drivers := collect.Map(c.Loads, func(l Load) Driver { return l.NewDriver(r) })
 	for i, o := range nodes {
@@ -108,7 +109,7 @@ func (r *Run) addNode(n *nodeState, o guest.Options, drivers []Driver) {
 			d.ConfigureNode(n.Node, &o)
 		}
 	}
-	if !n.Group.RunsLoad && r.cluster.ChangesPerRun() {
+	if !n.Group.RunsLoad && (r.cluster.ChangesPerRun() || r.mayMoveNodes()) {
 		r.supervise(n, &o)
 	}
 	n.command = r.cluster.FormatCommandLine(o.Args)

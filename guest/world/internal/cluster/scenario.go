@@ -53,6 +53,7 @@ func (c *Cluster) Describe(name string) *harness.Scenario {
 		l.Describe(s)
 	}
 	s.Evidence = slices.Concat(s.Evidence, c.stateServiceEvidence(), c.stateUpgradeEvidence(), c.stateSettingEvidence(), c.stateSidecarEvidence())
+	s.Evidence = append(s.Evidence, c.stateNetworkEvidence()...)
 	c.extendWithServices(s)
 	c.addPreemption(&s.Space)
 	return s

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster/netfault"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/placeholders"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/symptom"
 	"github.com/seedbed-sim/seedbed/harness"
@@ -42,6 +43,9 @@ func (s *Service) CanSuffer(kind string) bool {
 	if owner := FindFaultOwner(kind); owner != "" {
 		return owner == s.Kind.Name
 	}
+	if base := baseKinds[kind]; base != "" {
+		return kind != netfault.DNSKind && s.CanSuffer(base) // a service looks up no names
+	}
 	return kind != "stop" && kind != "kill" && kind != killProcessKind && (s.Suffers == nil || s.Suffers(kind))
 }
 
@@ -64,10 +68,10 @@ func (s *Service) faultGroup(all, common []string) nemesis.Group {
 }
 
 // listServiceNodes returns the items of the placeholder {name:template}, or nil if there is no such service.
-func (c *Cluster) listServiceNodes(name string) (items []placeholders.Scope) {
+func (c *Cluster) listServiceNodes(name string, addresses *inet.Addresses) (items []placeholders.Scope) {
 	for _, s := range c.Services {
 		for i := 0; s.Name == name && i < len(s.IDs); i++ {
-			values := map[string]string{"name": s.Nodes[i], "address": guest.Address(s.IDs[i]), "index": strconv.Itoa(i + 1)}
+			values := map[string]string{"name": s.Nodes[i], "address": addresses.Current(s.IDs[i], true).Format4(), "index": strconv.Itoa(i + 1)}
 			items = append(items, placeholders.Scope{
 				Value: func(name string) (string, bool) { return values[name], values[name] != "" },
 				List:  func(string) ([]placeholders.Scope, bool) { return nil, false },

@@ -115,6 +115,7 @@ func (c *Cluster) commonFaultSpace() nemesis.Space {
 		})
 	}
 	c.addProcessKills(&s)
+	c.addNetworkFaults(&s)
 	lasting := slices.DeleteFunc([]string{"crash", "crash", "pause", "isolate", "partition", "clog", "clock_drift", "clock_jump"},
 		func(kind string) bool { return slices.Contains(c.Faults.Without, kind) })
 	if !c.Faults.AllEnd && len(lasting) > 0 {
@@ -163,6 +164,8 @@ func (f GroupFaults) allows(kind string, common []string) bool {
 	case f.Only != nil:
 		return slices.Contains(f.Only, kind)
 	case (kind == "kill" || kind == killProcessKind) && !KillsByDefault(f.Without):
+		return false
+	case slices.Contains(f.Without, baseKinds[kind]):
 		return false
 	}
 	return slices.Contains(common, kind) && !slices.Contains(f.Without, kind)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/inet"
 	"github.com/seedbed-sim/seedbed/guest/tcp"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/symptom"
@@ -122,8 +123,8 @@ func (c *httpTransport) followRedirects(node sim.NodeID, r *http.Request, reads 
 		if hops == mostRedirects {
 			return nil, &deadEnd{location, from, fmt.Errorf("still redirected after %d redirects", hops)}
 		}
-		if r, at, err = c.spec.followRedirect(r, at, location, response.Status); err != nil {
-			return nil, &deadEnd{location, sim.Nobody, err}
+		if r, at, err = c.followRedirect(r, at, location, response.Status); err != nil {
+			return nil, &deadEnd{location, at.Node, err}
 		}
 		if response, err = c.Do(at.Node, at.Port, r, c.spec.Timeout); errors.Is(err, tcp.ErrNotSent) {
 			return nil, &deadEnd{location, at.Node, err}
@@ -150,13 +151,13 @@ func isRedirect(response *tcp.Response, method string, reads bool) bool {
 }
 
 // followRedirect returns the request to send next, and its destination.
-func (l *HTTP) followRedirect(r *http.Request, at tcp.Addr, location string, status int) (*http.Request, tcp.Addr, error) {
+func (c *httpTransport) followRedirect(r *http.Request, at tcp.Addr, location string, status int) (*http.Request, tcp.Addr, error) {
 	target, err := r.URL.Parse(location)
 	if err != nil || target.Scheme != "http" {
-		return nil, at, errors.New("not an http URL")
+		return nil, tcp.Addr{}, errors.New("not an http URL")
 	}
 	if target.Host != r.URL.Host { // the first request names no port, so its own host stands for the same address
-		if at, err = l.resolveNode(target); err != nil {
+		if at, err = c.resolveNode(target); err != nil {
 			return nil, at, err
 		}
 	}
@@ -170,8 +171,8 @@ func (l *HTTP) followRedirect(r *http.Request, at tcp.Addr, location string, sta
 	return next, at, nil
 }
 
-// resolveNode finds the node that a URL names, by name or by address.
-func (l *HTTP) resolveNode(target *url.URL) (tcp.Addr, error) {
+// resolveNode finds the node that a URL names, by name or by address. For an abandoned address it returns the node with the error.
+func (c *httpTransport) resolveNode(target *url.URL) (tcp.Addr, error) {
 	port := uint64(80)
 	if target.Port() != "" {
 		var err error
@@ -179,11 +180,17 @@ func (l *HTTP) resolveNode(target *url.URL) (tcp.Addr, error) {
 			return tcp.Addr{}, errors.New("invalid port")
 		}
 	}
-	i := slices.IndexFunc(l.Cluster.Nodes, func(n *cluster.Node) bool {
-		return strings.EqualFold(n.Name, target.Hostname()) || guest.Address(n.ID) == target.Hostname()
+	addresses := sim.Shared[inet.Addresses](c.run.World)
+	ip, isAddress := inet.Parse4(target.Hostname())
+	i := slices.IndexFunc(c.spec.Cluster.Nodes, func(n *cluster.Node) bool {
+		return strings.EqualFold(n.Name, target.Hostname()) || isAddress && addresses.FindOwner(ip) == n.ID
 	})
 	if i < 0 {
 		return tcp.Addr{}, fmt.Errorf("%q is not the name or address of a node", target.Hostname())
 	}
-	return tcp.Addr{Node: sim.NodeID(i + 1), Port: uint16(port)}, nil
+	at := tcp.Addr{Node: sim.NodeID(i + 1), Port: uint16(port)}
+	if isAddress && addresses.IsAbandoned(ip) {
+		return at, fmt.Errorf("%s no longer has this address", c.spec.Cluster.Nodes[i].Name)
+	}
+	return at, nil
 }
