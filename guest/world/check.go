@@ -173,7 +173,7 @@ func (r *resolver) checkServices() error {
 		if err := r.checkService(s, r.serviceErrors[i]); err != nil {
 			return err
 		}
-		own := slices.Concat([]string{s.Name}, s.Nodes)
+		own := slices.Concat([]string{s.Name}, s.Nodes, s.ListServers())
 		for _, name := range own {
 			if slices.ContainsFunc(taken, func(other string) bool { return strings.EqualFold(name, other) }) {
 				return r.ErrorAt(s.Field(), "the host name %s is taken; rename the node or group, or the service: shared: {kind: %s}",
@@ -202,7 +202,7 @@ func (r *resolver) checkService(s *cluster.Service, openErr error) error {
 		return err
 	}
 	for _, kind := range slices.Concat(s.Faults.With, s.Faults.Only) {
-		if !s.CanSuffer(kind) {
+		if !s.CanSuffer(kind) && (s.Deployment == nil || cluster.FindFaultOwner(kind) != "") {
 			return r.ErrorAt(s.Field()+".faults", "%s never strikes a service of the kind %s; remove it", kind, s.Kind.Name)
 		}
 	}
@@ -338,6 +338,9 @@ func (r *resolver) checkStartOrder(g *group, waiting []string) error {
 		return r.ErrorAt(g.path+"after", "the groups wait for each other, so none can start: %s", strings.Join(append(waiting[i:], g.Name), " after "))
 	}
 	for _, name := range g.After {
+		if slices.ContainsFunc(r.Services, func(s Service) bool { return s.Name == name }) { // all programs wait for it anyway
+			continue
+		}
 		other := r.findGroup(name)
 		if other == nil {
 			return r.ErrorAt(g.path+"after", "%s", r.describeUnknownGroup(name))

@@ -88,7 +88,7 @@ func (r *resolver) resolveClients() cluster.Load {
 	}
 	selection, _ := workload.Select(c.choices()) // checkClients has reported any error
 	common := load.Clients{
-		Cluster: r.cluster, Servers: r.findGroup(c.Group).resolved, Workloads: selection, Count: c.Count, Rate: c.Rate, Keys: c.Keys,
+		Cluster: r.cluster, Servers: r.findClientTarget(), Workloads: selection, Count: c.Count, Rate: c.Rate, Keys: c.Keys,
 		Timeout: cmp.Or(c.Timeout, defaultRequestTimeout), Lease: c.Lease, Roaming: c.Sessions == "client",
 	}
 	if c.hasProgram() {
@@ -112,7 +112,7 @@ func (r Request) resolve() load.Request {
 func (r *resolver) resolveClientProgram(common load.Clients) cluster.Load {
 	c := r.Clients
 	l := &load.Program{Clients: common}
-	if last := r.cluster.Nodes[len(r.nodes)-1]; last.Group.RunsLoad {
+	if last := r.cluster.Nodes[len(r.cluster.Nodes)-1]; last.Group.RunsLoad {
 		l.Command = last.Versions[0]
 	} else {
 		l.Bystander = r.addBystander(clientName, "clients.", Version{Program: c.Program, Process: c.Process, Env: c.Env})

@@ -41,6 +41,8 @@ func (r *resolver) checkServerGroup() error {
 	switch {
 	case name == "" && (len(known) <= 1 || !r.Clients.runWorkload()), slices.Contains(known, name):
 		return nil
+	case r.findGroup(name) == nil && r.findClientTarget() != nil: // a service
+		return nil
 	case len(known) == 0:
 		return r.ErrorAt("clients.group", "the spec has no groups; remove this")
 	case name == "":

@@ -19,6 +19,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world/internal/yamlform"
 	"github.com/seedbed-sim/seedbed/internal/base/calendar"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -30,7 +31,7 @@ type resolver struct {
 	yamlform.Origin
 	cluster *cluster.Cluster
 
-	// These are parallel to the cluster's Groups, Nodes and Services.
+	// These are parallel to the cluster's Groups, Nodes and Services, without the real servers of services.
 	groups        []*group
 	nodes         []node
 	serviceErrors []error // of opening each
@@ -76,6 +77,8 @@ func newResolver(w *World) *resolver {
 	r.addRules("", w.Output, nil)
 	r.addGroups()
 	r.serviceErrors = collect.Map(w.Services, r.addService)
+	r.addClientGroup()
+	r.numberServiceNodes()
 	r.addOperators()
 	for name, values := range w.Settings {
 		c.Settings[name] = cluster.Setting(values)
@@ -86,6 +89,9 @@ func newResolver(w *World) *resolver {
 	c.Recovery = cmp.Or(c.Recovery, time.Minute)
 	c.Doc = r.describe()
 	c.IgnoredUpgrades = r.listIgnoredUpgrades()
+	if len(r.groups) == 0 {
+		return r
+	}
 	first := r.groups[0]
 	c.Plain = len(c.Groups)+len(c.Services) == 1 && first.Name == "" && first.Tolerates == "" && !first.hasMixedPrograms() && !c.ChangesPerRun() &&
 		!slices.ContainsFunc(r.listDeclarations(), declaration.runsNativeCode)
@@ -105,7 +111,7 @@ func resolveMachine(w *World) guest.Options {
 }
 
 func (r *resolver) addGroups() {
-	if len(r.Groups) == 0 {
+	if len(r.Groups) == 0 && !r.testsServersAlone() {
 		r.addGroup(&group{Group: Group{Nodes: r.Nodes, Spares: r.Spares}})
 	}
 	for _, g := range r.Groups {
@@ -114,6 +120,10 @@ func (r *resolver) addGroups() {
 		}
 		r.addGroup(&group{Group: g, path: "groups." + g.Name + "."})
 	}
+}
+
+// addClientGroup adds the last group, if there is one, and so can resolve the order in which groups start.
+func (r *resolver) addClientGroup() {
 	if r.Clients.hasProgram() && len(r.Clients.Faults) > 0 {
 		r.addGroup(r.newClientGroup())
 	}
@@ -151,7 +161,7 @@ func (r *resolver) addNode(g *group, spec Node) sim.NodeID {
 	n := node{Node: spec, group: g, versions: r.listVersions(g, spec)}
 	g.nodes = append(g.nodes, n)
 	r.nodes = append(r.nodes, n)
-	resolved := &cluster.Node{ID: sim.NodeID(len(r.nodes)), Name: n.Name, Group: g.resolved, Delay: n.Delay}
+	resolved := &cluster.Node{ID: sim.NodeID(len(r.cluster.Nodes) + 1), Name: n.Name, Group: g.resolved, Delay: n.Delay}
 	for _, v := range n.versions {
 		v.Args, v.Env = slices.Concat(g.Args, v.Args, n.Args), merged(g.Env, v.Env, n.Env)
 		resolved.Versions = append(resolved.Versions, r.resolveCommand(g, v))
@@ -246,12 +256,20 @@ func (r *resolver) addService(spec Service) error {
 		return err
 	}
 	s.Service = *opened
-	for range s.Nodes {
-		s.IDs = append(s.IDs, sim.NodeID(c.CountNodes()+1))
-	}
 	c.Faults.Time = cmp.Or(c.Faults.Time, s.FaultTime)
 	c.Recovery = cmp.Or(c.Recovery, s.Recovery)
+	if config, hasServers := spec.Config.(realserver.Config); hasServers {
+		return r.addServers(s, config)
+	}
 	return nil
+}
+
+func (r *resolver) numberServiceNodes() {
+	for _, s := range r.cluster.Services {
+		for range s.Nodes {
+			s.IDs = append(s.IDs, sim.NodeID(r.cluster.CountNodes()+1))
+		}
+	}
 }
 
 // readFiles completes the cluster with the contents of its files, on which the use of settings depends too.

@@ -91,6 +91,7 @@ func (r *resolver) listTemplates() (list []template) {
 // listUsedSettings returns the settings whose placeholder is filled in somewhere. The groups' files must have been read.
 func (r *resolver) listUsedSettings() []string {
 	texts := collect.Map(r.listTemplates(), func(t template) string { return t.text })
+	texts = append(texts, r.listServerTemplates()...)
 	for _, g := range r.groups {
 		texts = slices.AppendSeq(texts, maps.Values(g.resolved.Files))
 	}

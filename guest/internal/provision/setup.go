@@ -42,6 +42,15 @@ type SetupError struct {
 func (e *SetupError) Error() string { return e.Cause.Error() }
 func (e *SetupError) Unwrap() error { return e.Cause }
 
+// ExitError says that a command has run and failed.
+type ExitError struct {
+	Cause  error
+	Output string // its end
+}
+
+func (e *ExitError) Error() string { return e.Cause.Error() }
+func (e *ExitError) Unwrap() error { return e.Cause }
+
 // setupBudget is that of each command. PostgreSQL's initdb makes about 150,000 calls.
 var setupBudget = budget{time: 10 * time.Minute, calls: 2_000_000}
 
@@ -133,7 +142,8 @@ func runToCompletion(m *kernel.Machine, system *native.System, c native.Command)
 	case exited && exit.Code == 0:
 		return nil
 	case program.End() != nil:
-		return fmt.Errorf("%s failed: %w; %s", c.Path, program.End(), &output)
+		cause := fmt.Errorf("%s failed: %w; %s", c.Path, program.End(), &output)
+		return &ExitError{Cause: cause, Output: string(bytes.TrimSpace(output.text))}
 	case calls > setupBudget.calls:
 		return fmt.Errorf("%s has not exited after %d system calls; %s", c.Path, setupBudget.calls, &output)
 	}

@@ -75,6 +75,8 @@ type Group struct {
 	// RunsLoad marks the machine of a load, which is a node only so that faults can target it. Its Driver configures it. Such a
 	// group is the last, and has one node.
 	RunsLoad bool
+	// Service, unless nil, has these nodes as its real servers. Such groups follow those of the spec, and their Files are literal.
+	Service *Service
 }
 
 // IDs lists the group's nodes, spares included.
@@ -114,10 +116,10 @@ func (c *Cluster) groupOf(id sim.NodeID) *Group {
 	return c.Nodes[id-1].Group
 }
 
-// Servers returns the nodes without the machine of a load.
+// Servers returns the nodes without the real servers of services and the machine of a load.
 func (c *Cluster) Servers() []*Node {
-	if last := len(c.Nodes) - 1; last >= 0 && c.Nodes[last].Group.RunsLoad {
-		return c.Nodes[:last]
+	if end := slices.IndexFunc(c.Nodes, func(n *Node) bool { return n.Group.RunsLoad || n.Group.Service != nil }); end >= 0 {
+		return c.Nodes[:end]
 	}
 	return c.Nodes
 }

@@ -31,6 +31,9 @@ type Command struct {
 	RunsEntrypoint bool
 	// FindField returns the path of one of those fields, which may be inherited.
 	FindField func(name string) string
+	// IsServer marks the real server of a service. SetupFields then has the field to which each command of Setup belongs.
+	IsServer    bool
+	SetupFields []string
 	// Verify, if set, refuses a program that cannot play its part.
 	Verify func(p *guest.Program) error
 
@@ -106,6 +109,9 @@ func (c *Cluster) bystanderOptions(b *Bystander) guest.Options {
 }
 
 func (c *Cluster) expandFiles(l launch) map[string]string {
+	if g := c.groupOf(l.id); g.Service != nil {
+		return maps.Clone(g.Files)
+	}
 	files, scope := map[string]string{}, c.scopeOf(l)
 	for name, text := range c.groupOf(l.id).Files {
 		files[name] = scope.Expand(text)
@@ -127,7 +133,9 @@ func (c *Cluster) expandLaunch(l launch) (args, env []string) {
 func (c *Cluster) ExpandCommand(cmd *Command, expand func(text string) string) (args, env []string) {
 	variables := map[string]string{}
 	for _, s := range slices.Backward(c.Services) {
-		maps.Copy(variables, s.Env)
+		if !cmd.IsServer {
+			maps.Copy(variables, s.Env)
+		}
 	}
 	maps.Copy(variables, cmd.Env)
 	if cmd.Workdir != "" {

@@ -106,7 +106,7 @@ func (c *Cluster) stateContactEvidence() (list []harness.Evidence) {
 			add(n.Name, nodeConnects(n), nodesConnect)
 		}
 	}
-	if len(expected) == len(c.Servers()) {
+	if len(expected) > 0 && len(expected) == len(c.Servers()) {
 		add("the nodes", nodesConnect, "")
 	} else if len(expected) > 0 {
 		add(strings.Join(expected, ", "), nodesConnect, "")

@@ -70,6 +70,9 @@ func (in *installer) installCommand(ctx context.Context, m *machine, cmd *Comman
 	for _, args := range setup {
 		maps.Copy(mounts, in.findNamedFiles(cmd, args))
 	}
+	if cmd.IsServer { // its arguments name no files beside the spec
+		clear(mounts)
+	}
 	if cmd.IsNative() || cmd.Root+cmd.User != "" || len(mounts)+len(setup)+len(cmd.Sidecars) > 0 {
 		root, err := in.builder.OpenRoot(cmd.Root, mounts)
 		if err != nil {
@@ -96,6 +99,9 @@ func (in *installer) installCommand(ctx context.Context, m *machine, cmd *Comman
 // runSetup gives a machine its image. The commands do not see the files and variables that use a setting: a copy of the default
 // value would silently be that of every seed.
 func (in *installer) runSetup(m *machine, cmd *Command, setup [][]string, mounts map[string]string) error {
+	if cmd.IsServer {
+		return in.runServerSetup(m, cmd, setup)
+	}
 	o := in.describeStart(m, cmd)
 	o.Files = maps.Clone(o.Files)
 	for setting := range in.Settings {

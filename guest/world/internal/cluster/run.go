@@ -42,6 +42,7 @@ type Run struct {
 	CountContact func(a, b sim.NodeID)
 
 	loopback loopbackLog
+	servers  serverState
 }
 
 // NewRun returns the cluster in a run that has no machines yet.
@@ -58,6 +59,7 @@ func (r *Run) build(nodes []guest.Options) {
 	watchAssertions(r.Run)
 	r.prepareNetwork()
 	countSettings(r.Run, c.UsedSettings)
+	r.awaitServers()
 	drivers := collect.Map(c.Loads, func(l Load) Driver { return l.NewDriver(r) })
 	for i, o := range nodes {
 		r.addNode(&r.nodes[i], o, drivers)
@@ -71,7 +73,7 @@ func (r *Run) build(nodes []guest.Options) {
 		r.Liveness(name, r.WithDeadline(r.loopback.annotate(waits.track(withCause(running, wait)))))
 	}
 	r.Liveness("all programs run", r.WithDeadline(r.loopback.annotate(r.awaitStability(waits.track(running)))))
-	c.startServices(r.Run, func(name string, wait harness.Progress) {
+	r.startServices(func(name string, wait harness.Progress) {
 		r.Liveness(name, r.WithDeadline(withCause(running, waits.postpone(wait))))
 	})
 	for _, d := range drivers {
@@ -112,6 +114,11 @@ func (r *Run) addNode(n *nodeState, o guest.Options, drivers []Driver) {
 	if !n.Group.RunsLoad && (r.cluster.ChangesPerRun() || r.mayMoveNodes()) {
 		r.supervise(n, &o)
 	}
+	if n.Group.Service != nil {
+		r.configureServer(n, &o)
+	} else {
+		r.holdForServers(n.ID, n.Versions[0], &o)
+	}
 	n.command = r.cluster.FormatCommandLine(o.Args)
 	r.World.Add(n.Versions[0].program.Code.Nodes(o))
 	r.probeReadiness(n)
@@ -135,6 +142,7 @@ func (r *Run) StartBystander(b *Bystander, configure func(id sim.NodeID, o *gues
 	o.Sidecars = r.describeSidecars(id, b.Command, launch{id: 1, settings: r.Plan.Settings}, &o)
 	o.Forward = r.newForwarder(id, c.Forwards)
 	configure(id, &o)
+	r.holdForServers(id, b.Command, &o)
 	return r.AddBystander(b.program.Code.Nodes(o))
 }
 

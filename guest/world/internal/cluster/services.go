@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world/internal/placeholders"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/symptom"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -23,6 +24,10 @@ type Service struct {
 	Kind   service.Kind
 	Faults GroupFaults
 	IDs    []sim.NodeID
+
+	// A service with real servers has these too. The servers are among Cluster.Nodes.
+	Deployment *realserver.Deployment
+	Groups     []*Group
 }
 
 // Field is the service's path in the spec.
@@ -93,9 +98,9 @@ type runningService struct {
 }
 
 // startServices adds the services' nodes. await registers a wait that follows all others.
-func (c *Cluster) startServices(r *harness.Run, await func(name string, p harness.Progress)) {
-	for _, s := range c.Services {
-		instance := s.Start(&service.Run{Run: r, Nodes: s.IDs, StartTime: c.Machine.StartTime, Await: await, Unsupported: func(request string) {
+func (r *Run) startServices(await func(name string, p harness.Progress)) {
+	for _, s := range r.cluster.Services {
+		instance := r.startService(s, &service.Run{Run: r.Run, Nodes: s.IDs, StartTime: r.cluster.Machine.StartTime, Await: await, Unsupported: func(request string) {
 			line := unsupportedRequest + s.Name + ": " + harness.Printable(symptom.Excerpt(request))
 			r.Contents.Add(line, 1)
 			r.AddHint(line)
@@ -103,7 +108,7 @@ func (c *Cluster) startServices(r *harness.Run, await func(name string, p harnes
 		for range s.IDs {
 			r.World.Add(instance.Node)
 		}
-		stateOf(r).services = append(stateOf(r).services, runningService{s, instance, r.Situation(s.contactName())})
+		stateOf(r.Run).services = append(stateOf(r.Run).services, runningService{s, instance, r.Situation(s.contactName())})
 	}
 }
 
@@ -118,7 +123,7 @@ func servicesOf(r *harness.Run) []runningService {
 // findService returns the service that has a node, or nil.
 func findService(r *harness.Run, id sim.NodeID) *runningService {
 	all := servicesOf(r)
-	if i := slices.IndexFunc(all, func(s runningService) bool { return slices.Contains(s.IDs, id) }); i >= 0 {
+	if i := slices.IndexFunc(all, func(s runningService) bool { return s.hasNode(id) }); i >= 0 {
 		return &all[i]
 	}
 	return nil

@@ -141,7 +141,7 @@ func (m *clientMachine) forwardResponse(env sim.Env, line string) bool {
 func (m *clientMachine) attempt(p *sim.Proc, node sim.NodeID, r *workload.Request) workload.Reply {
 	id, timeout := len(m.senders), m.spec.Timeout
 	m.senders = append(m.senders, p.ID())
-	p.Send(m.id, &attemptRequest{Request: *r, ID: id, Node: m.spec.Cluster.Nodes[node-1].Name, Timeout: timeout})
+	p.Send(m.id, &attemptRequest{Request: *r, ID: id, Node: m.spec.Cluster.Nodes[node-1].Endpoint(), Timeout: timeout})
 	// The program's own deadline comes first, so that its error is seen.
 	for deadline := p.Elapsed() + timeout + r.Duration + time.Second; p.Elapsed() < deadline; {
 		mail, _ := p.Recv(deadline - p.Elapsed())

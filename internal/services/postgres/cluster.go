@@ -1,0 +1,70 @@
+package postgres
+
+import (
+	"slices"
+	"time"
+
+	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/services/realserver"
+	"github.com/seedbed-sim/seedbed/sim"
+)
+
+// cluster is the service in one run. Its proxies share it, as they would share a configuration store.
+type cluster struct {
+	config  *Config
+	name    string
+	run     *realserver.Run
+	servers []sim.NodeID
+	primary sim.NodeID // sim.Nobody during a failover
+
+	proxies     []*realserver.Proxy // as run.Nodes: the primary's endpoint, and the read endpoint if there are standbys
+	sessions    []*session          // that are open, oldest first
+	connections int                 // of programs so far
+	idle        []*adminConn
+
+	// These are called in handlers of a proxy; onReady in one of the first.
+	onReady     []func()
+	onStatement []func(s Statement)
+}
+
+func startCluster(config *Config, name string, r *realserver.Run) *service.Instance {
+	c := &cluster{config: config, name: name, run: r, servers: r.Groups[0], primary: r.Groups[0][0]}
+	for i := range r.Nodes {
+		c.proxies = append(c.proxies, realserver.NewProxy(func() { c.bootProxy(c.proxies[i]) }))
+	}
+	r.SetEnv(c.primary, "FIRST_PRIMARY=1")
+	instance := &service.Instance{Node: func(id sim.NodeID) sim.Node { return c.proxies[slices.Index(r.Nodes, id)] }}
+	return instance
+}
+
+func (c *cluster) bootProxy(p *realserver.Proxy) {
+	p.Listen(c.config.Port, func(client *realserver.Conn) { c.openSession(p, client, c.primary) })
+	if p == c.proxies[0] {
+		c.awaitServers(c.servers)
+	}
+}
+
+// awaitServers marks the service as ready once each of these servers has answered a query.
+func (c *cluster) awaitServers(servers []sim.NodeID) {
+	if len(servers) > 0 {
+		c.pollServer(servers[0], "select 1", func(string) { c.awaitServers(servers[1:]) })
+		return
+	}
+	c.run.MarkReady()
+	for _, f := range c.onReady {
+		f()
+	}
+}
+
+const pollInterval = 200 * time.Millisecond
+
+// pollServer repeats a query until it returns a row, and passes on the first value.
+func (c *cluster) pollServer(server sim.NodeID, sql string, done func(value string)) {
+	c.queryServer(server, c.config.mainDatabase(), sql, func(r queryResult) {
+		if r.err == nil && len(r.rows) > 0 {
+			done(string(r.rows[0][0]))
+			return
+		}
+		c.proxies[0].After(pollInterval, func() { c.pollServer(server, sql, done) })
+	})
+}
