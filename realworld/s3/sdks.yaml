@@ -6,7 +6,7 @@ nodes:
   minio1: {args: -library minio}
   minio2: {args: -library minio -virtual-host}
 services:
-  s3: {buckets: data, min_part_bytes: 1000}
+  s3: {buckets: data, min_part_bytes: 1000, tls: true}
 output:
   - {match: 'complete: aws, virtual host false', fact: AWSPathRoundTrip}
   - {match: 'complete: aws, virtual host true', fact: AWSHostRoundTrip}

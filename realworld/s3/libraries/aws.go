@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"strings"
 
@@ -19,18 +18,8 @@ type awsStore struct{ *s3.Client }
 func newAWSStore() awsStore {
 	return awsStore{s3.NewFromConfig(must(config.LoadDefaultConfig(context.Background())), func(o *s3.Options) {
 		o.DisableLogOutputChecksumValidationSkipped = true
-		if o.UsePathStyle = !*virtualHost; *virtualHost {
-			o.BaseEndpoint, o.HTTPClient = new(strings.Replace(*o.BaseEndpoint, "http:", "https:", 1)), withoutTLS{}
-		}
+		o.UsePathStyle = !*virtualHost
 	})}
-}
-
-// withoutTLS sends https requests in plain text. The SDK uses chunked uploads with trailing checksums only for https.
-type withoutTLS struct{}
-
-func (withoutTLS) Do(r *http.Request) (*http.Response, error) {
-	r.URL.Scheme = "http"
-	return http.DefaultClient.Do(r)
 }
 
 func withoutRetries(o *s3.Options) { o.RetryMaxAttempts = 1 }

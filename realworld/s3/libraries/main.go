@@ -18,7 +18,7 @@ const (
 
 var (
 	library     = flag.String("library", "", "aws, minio, gocloud or litestream")
-	virtualHost = flag.Bool("virtual-host", false, "aws and minio: put the bucket in the host name, and checksums in trailers")
+	virtualHost = flag.Bool("virtual-host", false, "aws and minio: put the bucket in the host name; minio: also put checksums in trailers")
 	strict      = flag.Bool("strict", false, "litestream: assert that a caller is never refused because of its own lease")
 )
 

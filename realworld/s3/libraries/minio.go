@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/url"
 	"os"
 	"strings"
 
@@ -17,14 +18,14 @@ type minioStore struct {
 }
 
 func newMinioStore() minioStore {
-	endpoint := strings.TrimPrefix(os.Getenv("AWS_ENDPOINT_URL_S3"), "http://")
-	options := minio.Options{Creds: credentials.NewEnvAWS()}
+	endpoint := must(url.Parse(os.Getenv("AWS_ENDPOINT_URL_S3")))
+	options := minio.Options{Creds: credentials.NewEnvAWS(), Secure: endpoint.Scheme == "https"}
 	if *virtualHost {
 		options.BucketLookup, options.TrailingHeaders = minio.BucketLookupDNS, true
 	}
-	core := must(minio.NewCore(endpoint, &options))
+	core := must(minio.NewCore(endpoint.Host, &options))
 	options.MaxRetries = 1
-	return minioStore{core, must(minio.New(endpoint, &options))}
+	return minioStore{core, must(minio.New(endpoint.Host, &options))}
 }
 
 func convertMinioError(err error) error {

@@ -1,0 +1,44 @@
+// Secure stores an object in S3 and greets the group web, over TLS with the node's default roots and its own certificate.
+package main
+
+import (
+	"crypto/tls"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+)
+
+func main() {
+	own, err := tls.LoadX509KeyPair("/etc/ssl/seedbed/tls.crt", "/etc/ssl/seedbed/tls.key")
+	if err != nil {
+		log.Fatal(err)
+	}
+	config := &tls.Config{Certificates: []tls.Certificate{own}, ClientAuth: tls.RequireAndVerifyClientCert}
+	client := &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{TLSClientConfig: config.Clone()}}
+	server := &http.Server{TLSConfig: config, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, "hello ", r.TLS.PeerCertificates[0].Subject.CommonName)
+	})}
+	go func() { log.Fatal(server.ListenAndServeTLS("", "")) }()
+
+	call := func(method, url, body string) string {
+		request, _ := http.NewRequest(method, url, strings.NewReader(body))
+		response, err := client.Do(request)
+		if err != nil {
+			return err.Error()
+		}
+		defer response.Body.Close()
+		text, _ := io.ReadAll(response.Body)
+		return string(text)
+	}
+	time.Sleep(time.Second)
+	data := strings.Repeat("several records ", 5000)
+	call("PUT", os.Getenv("AWS_ENDPOINT_URL")+"/logs/a", data)
+	fmt.Println("stored:", call("GET", "https://logs.s3:9000/a", "") == data)
+	fmt.Println(call("GET", "https://web", ""))
+	call("GET", "http://s3:9000", "")
+	time.Sleep(time.Hour)
+}
