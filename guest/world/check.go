@@ -202,6 +202,9 @@ func (r *resolver) checkService(s *cluster.Service, openErr error) error {
 		return err
 	}
 	for _, kind := range slices.Concat(s.Faults.With, s.Faults.Only) {
+		if s.LacksReplicasFor(kind) {
+			return r.ErrorAt(s.Field()+".faults", "%s needs more than one server; add one, or remove the fault", kind)
+		}
 		if !s.CanSuffer(kind) && (s.Deployment == nil || cluster.FindFaultOwner(kind) != "") {
 			return r.ErrorAt(s.Field()+".faults", "%s never strikes a service of the kind %s; remove it", kind, s.Kind.Name)
 		}

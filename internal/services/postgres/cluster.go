@@ -11,11 +11,15 @@ import (
 
 // cluster is the service in one run. Its proxies share it, as they would share a configuration store.
 type cluster struct {
-	config  *Config
-	name    string
-	run     *realserver.Run
-	servers []sim.NodeID
-	primary sim.NodeID // sim.Nobody during a failover
+	config   *Config
+	name     string
+	run      *realserver.Run
+	servers  []sim.NodeID
+	primary  sim.NodeID   // sim.Nobody during a failover
+	readable []sim.NodeID // the standbys that have caught up since the last failover
+	failover failoverPhase
+
+	commitFaults []*commitFault
 
 	proxies     []*realserver.Proxy // as run.Nodes: the primary's endpoint, and the read endpoint if there are standbys
 	sessions    []*session          // that are open, oldest first
@@ -32,22 +36,24 @@ func startCluster(config *Config, name string, r *realserver.Run) *service.Insta
 	for i := range r.Nodes {
 		c.proxies = append(c.proxies, realserver.NewProxy(func() { c.bootProxy(c.proxies[i]) }))
 	}
-	r.SetEnv(c.primary, "FIRST_PRIMARY=1")
-	instance := &service.Instance{Node: func(id sim.NodeID) sim.Node { return c.proxies[slices.Index(r.Nodes, id)] }}
+	c.readable = c.listOthers(c.primary)
+	c.assignRoles()
+	instance := &service.Instance{Inject: c.injectFault, Node: func(id sim.NodeID) sim.Node { return c.proxies[slices.Index(r.Nodes, id)] }}
 	return instance
 }
 
 func (c *cluster) bootProxy(p *realserver.Proxy) {
-	p.Listen(c.config.Port, func(client *realserver.Conn) { c.openSession(p, client, c.primary) })
+	p.Listen(c.config.Port, func(client *realserver.Conn) { c.openSession(p, client) })
 	if p == c.proxies[0] {
 		c.awaitServers(c.servers)
 	}
 }
 
-// awaitServers marks the service as ready once each of these servers has answered a query.
+// awaitServers marks the service as ready once each of these servers answers queries, and streams if it is a standby.
 func (c *cluster) awaitServers(servers []sim.NodeID) {
 	if len(servers) > 0 {
-		c.pollServer(servers[0], "select 1", func(string) { c.awaitServers(servers[1:]) })
+		const isReady = "select 1 where not pg_is_in_recovery() or (select status from pg_stat_wal_receiver) = 'streaming'"
+		c.pollServer(servers[0], isReady, func(string) { c.awaitServers(servers[1:]) })
 		return
 	}
 	c.run.MarkReady()

@@ -17,7 +17,7 @@ import (
 
 func init() {
 	service.Register(service.Kind{
-		Name: "postgres", Doc: "A real PostgreSQL server, optionally with standbys.",
+		Name: "postgres", Doc: "A real PostgreSQL server, optionally with standbys.", Faults: ownFaults,
 		NewConfig: func() service.Config { return &Config{User: defaultName, Port: serverPort, Replication: synchronous} },
 	})
 }

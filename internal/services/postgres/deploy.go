@@ -57,7 +57,11 @@ func (c *Config) Deploy(name string, files fs.FS) (*realserver.Deployment, error
 		b.addStep("standbys", "mark_standby")
 	}
 	start := func(r *realserver.Run) *service.Instance { return startCluster(c, name, r) }
-	return &realserver.Deployment{Root: c.Root, Image: c.Image, Groups: []realserver.Group{b.Group}, Start: start}, nil
+	d := &realserver.Deployment{Root: c.Root, Image: c.Image, Groups: []realserver.Group{b.Group}, Start: start}
+	if c.Standbys == 0 {
+		d.MootFaults = []string{replicaLagKind, failoverKind}
+	}
+	return d, nil
 }
 
 func nameServer(service string, index int) string { return fmt.Sprintf("%s-%d", service, index+1) }

@@ -24,6 +24,7 @@ const (
 	closeMessage        = 'C'
 	syncMessage         = 'S'
 	functionCallMessage = 'F'
+	copyDataMessage     = 'd'
 	copyDoneMessage     = 'c'
 	copyFailMessage     = 'f'
 )

@@ -41,7 +41,7 @@ const queryTimeout = 10 * time.Second
 // exactly once, later, in a handler of the first proxy. Protocol faults spare the query, and it causes no Statement.
 func (c *cluster) queryPrimary(database, sql string, done func(queryResult)) {
 	c.run.RunOn(c.run.Nodes[0], func() {
-		if c.primary == sim.Nobody {
+		if c.primary == sim.Nobody || c.isDraining() {
 			done(queryResult{err: errUnavailable})
 			return
 		}
@@ -49,8 +49,18 @@ func (c *cluster) queryPrimary(database, sql string, done func(queryResult)) {
 	})
 }
 
-// queryServer must be called in a handler of the first proxy. It reuses connections, since each costs the server a process.
+// queryServer must be called in a handler of the first proxy.
 func (c *cluster) queryServer(server sim.NodeID, database, sql string, done func(queryResult)) {
+	var cancelTimeout func()
+	a := c.startQuery(server, database, sql, func(r queryResult) {
+		cancelTimeout()
+		done(r)
+	})
+	cancelTimeout = c.proxies[0].After(queryTimeout, a.fail)
+}
+
+// startQuery is queryServer without a timeout. It reuses connections, since each costs the server a process.
+func (c *cluster) startQuery(server sim.NodeID, database, sql string, done func(queryResult)) *adminConn {
 	c.idle = slices.DeleteFunc(c.idle, (*adminConn).Ended)
 	var a *adminConn
 	if i := slices.IndexFunc(c.idle, func(a *adminConn) bool { return a.Peer() == server && a.database == database }); i >= 0 {
@@ -59,13 +69,12 @@ func (c *cluster) queryServer(server sim.NodeID, database, sql string, done func
 	} else {
 		a = c.dialServer(server, database)
 	}
-	cancelTimeout := c.proxies[0].After(queryTimeout, a.fail)
 	a.done = func(r queryResult) {
-		cancelTimeout()
 		c.idle = append(c.idle, a)
 		done(r)
 	}
 	a.Send(encodeMessage(&pgproto3.Query{String: sql}))
+	return a
 }
 
 // adminConn is a connection of the service's own, with at most one query under way.

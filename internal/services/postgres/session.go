@@ -19,6 +19,8 @@ type session struct {
 	tracker        *tracker
 	backend        uint32 // the ID of the server's process; 0 until the client has logged in
 	closed         bool
+	withheld       []byte // responses, since a commit was doomed
+	disruption
 }
 
 type phase int
@@ -30,9 +32,14 @@ const (
 	opaque                   // a standby's stream, a cancel request, TLS, or another protocol
 )
 
-func (c *cluster) openSession(p *realserver.Proxy, client *realserver.Conn, server sim.NodeID) {
+func (c *cluster) openSession(p *realserver.Proxy, client *realserver.Conn) {
+	server := c.chooseServer(client.Peer(), p != c.proxies[0])
+	if server == sim.Nobody {
+		client.Close()
+		return
+	}
 	s := &session{cluster: c, proxy: p, client: client, server: p.Dial(server, serverPort)}
-	if slices.Contains(c.servers, client.Peer()) {
+	if s.isStandby() {
 		s.phase = opaque
 	} else {
 		c.connections++
@@ -45,6 +52,8 @@ func (c *cluster) openSession(p *realserver.Proxy, client *realserver.Conn, serv
 	c.sessions = append(c.sessions, s)
 }
 
+func (s *session) isStandby() bool { return slices.Contains(s.cluster.servers, s.client.Peer()) }
+
 func (s *session) forwardRequests() {
 	if s.phase == starting {
 		s.forwardStartup()
@@ -54,14 +63,13 @@ func (s *session) forwardRequests() {
 		forwardInput(s.client)
 	case querying:
 		var output []byte
-		for m := peekMessage(s.client.Input()); m != nil; m = peekMessage(s.client.Input()) {
+		for m := peekMessage(s.client.Input()); m != nil && s.mayForward(m); m = peekMessage(s.client.Input()) {
 			s.client.Consume(len(m))
-			s.tracker.trackRequest(m)
-			output = append(output, m...)
+			output = append(output, s.disruptCommit(m, s.tracker.trackRequest(m))...)
 		}
 		s.server.Send(output)
 	}
-	if s.client.Ended() {
+	if s.dropped || s.client.Ended() && !s.outlivesClient() {
 		s.close()
 	}
 }
@@ -94,15 +102,13 @@ func (s *session) forwardStartup() {
 
 func (s *session) forwardResponses() {
 	switch input := s.server.Input(); {
+	case s.isStandby() && s.cluster.failover >= cutOff:
+		s.server.Consume(len(input)) // the failover will close the connection
 	case s.phase == querying:
 		var output []byte
 		for m := peekMessage(input); m != nil; m = peekMessage(s.server.Input()) {
 			s.server.Consume(len(m))
-			if m.kind() == backendKeyMessage {
-				s.backend = binary.BigEndian.Uint32(m.body())
-			}
-			s.tracker.trackResponse(m)
-			output = append(output, m...)
+			output = append(output, s.filterResponse(m)...)
 		}
 		s.client.Send(output)
 	case s.phase == negotiating && len(input) > 0:
@@ -115,9 +121,28 @@ func (s *session) forwardResponses() {
 	default:
 		forwardInput(s.server)
 	}
-	if s.server.Ended() {
+	if s.server.Ended() || s.doomed != nil && s.doomed.answered {
 		s.close()
 	}
+}
+
+// filterResponse returns nil if the client must not get a message.
+func (s *session) filterResponse(m message) message {
+	if m.kind() == backendKeyMessage {
+		s.backend = binary.BigEndian.Uint32(m.body())
+	}
+	if s.absorbResponse(m) {
+		return nil
+	}
+	s.tracker.trackResponse(m)
+	if m.kind() == copyInMessage && s.doomed != nil { // the commit is yet to come, and needs the client's rows
+		m = slices.Concat(s.withheld, m)
+		s.withheld = nil
+	} else if s.doomed != nil {
+		s.withheld = append(s.withheld, m...)
+		return nil
+	}
+	return m
 }
 
 func forwardInput(from *realserver.Conn) {

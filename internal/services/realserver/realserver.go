@@ -23,6 +23,8 @@ type Config interface {
 type Deployment struct {
 	Root, Image string // the service's fields of these names; without either, the binaries are the host's
 	Groups      []Group
+	// MootFaults are those of the kind that need replicas which this deployment lacks. They are not drawn.
+	MootFaults []string
 	// Start takes the place of service.Service.Start.
 	Start func(r *Run) *service.Instance
 }

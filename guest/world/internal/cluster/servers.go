@@ -28,6 +28,11 @@ func (s *Service) hasNode(id sim.NodeID) bool {
 	return slices.Contains(s.IDs, id) || slices.ContainsFunc(s.Groups, func(g *Group) bool { return slices.Contains(g.Founders, id) })
 }
 
+// LacksReplicasFor reports whether one of the service's own faults is moot in its deployment.
+func (s *Service) LacksReplicasFor(kind string) bool {
+	return s.Deployment != nil && slices.Contains(s.Deployment.MootFaults, kind)
+}
+
 // ListServers returns the host names of the service's real servers.
 func (s *Service) ListServers() (names []string) {
 	for i := range s.Groups {
@@ -61,6 +66,9 @@ func (in *installer) runServerSetup(m *machine, cmd *Command, setup [][]string) 
 		return nil
 	case !known:
 		return in.ErrorAt(cmd.Fields.Program, "%v", err)
+	}
+	if _, refused := errors.AsType[*provision.ExecError](err); refused {
+		return in.ErrorAt(cmd.SetupFields[failed.Index], "%v; the service needs the server and a shell among its files", err)
 	}
 	if exit, exited := errors.AsType[*provision.ExitError](err); exited && exit.Output != "" {
 		return in.ErrorAt(cmd.SetupFields[failed.Index], "%s", strings.ReplaceAll(exit.Output, "\n", "\n    "))

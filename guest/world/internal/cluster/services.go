@@ -46,7 +46,7 @@ func FindFaultOwner(kind string) string {
 // CanSuffer reports whether a kind of fault has an effect on the service.
 func (s *Service) CanSuffer(kind string) bool {
 	if owner := FindFaultOwner(kind); owner != "" {
-		return owner == s.Kind.Name
+		return owner == s.Kind.Name && !s.LacksReplicasFor(kind)
 	}
 	if base := baseKinds[kind]; base != "" {
 		return kind != netfault.DNSKind && s.CanSuffer(base) // a service looks up no names
@@ -58,7 +58,7 @@ func (s *Service) CanSuffer(kind string) bool {
 func (c *Cluster) addServiceFaults(space *nemesis.Space) {
 	for _, s := range c.Services {
 		for _, k := range s.Kind.Faults {
-			if k.Count.Max > 0 && !slices.Contains(c.Faults.Without, k.Kind) {
+			if k.Count.Max > 0 && s.CanSuffer(k.Kind) && !slices.Contains(c.Faults.Without, k.Kind) {
 				space.Faults = append(space.Faults, k)
 			}
 		}

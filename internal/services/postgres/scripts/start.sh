@@ -16,5 +16,5 @@ stop_server() {
 	wait $server
 	exit
 }
-trap stop_server TERM
+trap stop_server TERM INT
 wait $server

@@ -1,0 +1,1 @@
+psql -c 'create table invoices (id int)'

@@ -1,0 +1,2 @@
+create table a (id int);
+create table b (id nit);
