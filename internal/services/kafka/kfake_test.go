@@ -177,6 +177,9 @@ func recordScript(t *testing.T, call func(kmsg.Request) kmsg.Response) (fields m
 	runScript(func(name string, q kmsg.Request) kmsg.Response {
 		r := call(q)
 		require.NotNil(t, r, name)
+		if metadata, ok := r.(*kmsg.MetadataResponse); ok { // kfake lists partitions in random order
+			slices.SortFunc(metadata.Topics[0].Partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return int(a.Partition - b.Partition) })
+		}
 		flatten(fields, name, reflect.ValueOf(r))
 		requests++
 		return r
