@@ -211,6 +211,7 @@ workload:
 	s, err := w.Scenario(t.Context(), nil)
 	require.NoError(t, err)
 	plan, db := planOf(s), nemesis.Target{Node: 1}
+	plan.Duration = w.Faults.Time
 	plan.Faults = []nemesis.Event{
 		{At: 60 * time.Second, Until: 65 * time.Second, Fault: Stop{Target: db}},
 		{At: 70 * time.Second, Until: 71 * time.Second, Fault: nemesis.Crash{Target: db}},
