@@ -47,12 +47,13 @@ func (m *Machine) runSchedulerOrWait(until time.Duration) {
 	if m.Over() {
 		m.Sleep(0) // does not return
 	}
+	m.fs.maps.programRan = m.fs.maps.programRan || ran
 	m.fs.maps.maybeWriteBack()
 	switch {
 	case !ran:
 		m.busy = 0
 		wake = max(min(wake, m.nextTimerExpiry()), m.Elapsed()+timerSlack)
-		m.receiveEvents(min(until, wake))
+		m.receiveEvents(m.fs.maps.limitSleep(min(until, wake)))
 	case m.MustYield():
 		for m.Elapsed() < m.clock {
 			m.receiveEvents(m.clock)

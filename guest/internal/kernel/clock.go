@@ -83,6 +83,7 @@ func (p *Process) Wait(until time.Duration, ready func() bool) (idled bool) {
 		until = max(until, began+minSleep)
 		p.busy = 0
 	}
+	p.fs.maps.programRan = true
 	for !ready() {
 		if until <= p.Monotonic() {
 			if due, waits := p.net.due(); !waits || due > p.Elapsed() {
@@ -96,7 +97,7 @@ func (p *Process) Wait(until time.Duration, ready func() bool) (idled bool) {
 			wake = min(wake, t.Deadline())
 		}
 		p.fs.maps.maybeWriteBack()
-		p.waitForEvent(wake)
+		p.waitForEvent(p.fs.maps.limitSleep(wake))
 		p.maybeDie()
 	}
 	return p.Elapsed() > began

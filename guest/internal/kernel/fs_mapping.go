@@ -12,9 +12,10 @@ import (
 
 // fileMappings keeps the memory maps of all processes coherent with the files that they show.
 type fileMappings struct {
-	machine   *Machine
-	mappings  []*mapping    // each with an owner holds a reference to its file; write-backs follow this order
-	wroteBack time.Duration // the time of Elapsed of the latest periodic write-back
+	machine    *Machine
+	mappings   []*mapping    // each with an owner holds a reference to its file; write-backs follow this order
+	wroteBack  time.Duration // the time of Elapsed of the latest periodic write-back
+	programRan bool          // since then, so there may be new stores
 }
 
 // mapping is memory of a process that shows a file.
@@ -149,6 +150,7 @@ func (s *fileMappings) maybeWriteBack() {
 	due := len(s.mappings) > 0 && s.machine.Elapsed() >= s.wroteBack+writeBackPeriod
 	if due {
 		s.wroteBack = s.machine.Elapsed()
+		s.programRan = false
 	}
 	for _, m := range s.mappings {
 		if m.pages != nil && m.file.Mount.Kind != vfs.Disk {
@@ -159,6 +161,17 @@ func (s *fileMappings) maybeWriteBack() {
 			s.writeBackMapping(m, vfs.WholeFile)
 		}
 	}
+}
+
+// limitSleep returns when a machine that is idle until wake must call maybeWriteBack. Stores age only once the disk has seen them,
+// so it wakes once after the last of them, and then sleeps on.
+func (s *fileMappings) limitSleep(wake time.Duration) time.Duration {
+	const maxDelay = time.Second
+	ages := func(m *mapping) bool { return m.clean != nil && m.file.Mount.HasExt4Defaults() }
+	if s.programRan && slices.ContainsFunc(s.mappings, ages) {
+		return min(wake, s.wroteBack+maxDelay)
+	}
+	return wake
 }
 
 // writeBackMapping writes the dirty pages in a range of the file. A full disk takes them too: Linux would have killed the program at

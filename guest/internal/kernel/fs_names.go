@@ -146,6 +146,9 @@ func (c *call) rename(source, target pathArgument, flags int32) error {
 	if err := cmp.Or(fromErr, toErr); err != nil {
 		return err
 	}
+	if vfs.FlushesSource(from, to, modes[flags]) {
+		c.fs.maps.writeBack(from.Node, vfs.WholeFile)
+	}
 	err := vfs.Rename(from, to, modes[flags])
 	if err != nil || from.Node == to.Node {
 		return err

@@ -223,6 +223,10 @@ func (f *openFile) flush(closer *Process) {
 
 func (f *openFile) close() {
 	f.ReleaseLocks(&f.Handle)
+	if f.flags&linux.O_PATH == 0 && f.FlushesOnClose() && !f.fs.machine.Over() {
+		f.fs.maps.writeBack(f.Node, vfs.WholeFile)
+		f.FlushOnClose()
+	}
 	switch {
 	case f.flags&linux.O_PATH != 0:
 	case f.mayWrite():

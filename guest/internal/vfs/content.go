@@ -71,7 +71,11 @@ func (n *Node) Truncate(size int64) (err error) {
 	if n.Mount.watch != nil {
 		defer n.watchTruncate(size)(&err)
 	}
-	return n.modify(size, func() error { return n.file.Resize(size) })
+	err = n.modify(size, func() error { return n.file.Resize(size) })
+	if err == nil && size == 0 {
+		n.emptied = n.Mount.HasExt4Defaults()
+	}
+	return err
 }
 
 // Allocate reserves space without changing the size.
@@ -138,7 +142,11 @@ func (n *Node) SyncScope(dataOnly bool) volume.Scope {
 // StartSync begins to make a file of the disk durable, and the names in scope. It ends as sim.Disk.StartSync does.
 func (h *Handle) StartSync(scope volume.Scope, done sim.Timer) {
 	if h.own == nil && h.file != nil { // the file was copied to the disk after it was opened
-		h.own = h.file.Reopen()
+		if ext4 := h.Mount.ext4; ext4 != nil {
+			h.own = ext4.Duplicate(h.file) // which is as old as the copy, and has reported no failure
+		} else {
+			h.own = h.file.Reopen()
+		}
 	}
 	if h.own != nil {
 		h.own.StartSync(scope, done)

@@ -17,7 +17,7 @@
 // change of the file's size or blocks, or else its creation. Linux often commits more, because the transaction is still open and
 // holds later changes, but that depends on timing. A sync of any directory commits the whole journal, also with fast_commit. With
 // that option, which is off by default, a sync of a file may leave out changes to other inodes: a program that must be safe
-// there should pass under POSIX.
+// there should pass under POSIX. Package disksim lists what ext4's default options make durable without a sync.
 //
 // Under [POSIX], a sync of a file covers no name, and a sync of a directory covers its own entries and not its name in its parent.
 // A crash keeps any of the other changes, in any order. A rename is atomic, so a sync of either directory makes it durable. Changes

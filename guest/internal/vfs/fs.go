@@ -33,9 +33,8 @@ type Config struct {
 	Lower     Layer             // may be nil
 	ReadLower func(path string) // takes the absolute path of a file of Lower at the first use of its content; may be nil
 
-	// For the file events of an observed run.
-	CallSite  func() string // may be nil
-	LyingSync bool
+	CallSite  func() string // for the file events of an observed run; may be nil
+	LyingSync bool          // the drive ignores flushes
 }
 
 // FS is the file tree of one incarnation of a node.
@@ -54,6 +53,7 @@ type Mount struct {
 
 	fs     *FS
 	volume volume.Volume
+	ext4   volume.Ext4        // nil unless the volume has ext4's default options
 	watch  func(fileop.Event) // nil unless this is the disk of an observed run
 }
 
@@ -83,6 +83,9 @@ func New(disk sim.Disk, c Config) *FS {
 		m.volume = newPlainVolume(disk)
 	default:
 		panic(fmt.Sprintf("files: a %T is not a sim.FileSystem", disk))
+	}
+	if ext4, ok := m.volume.(volume.Ext4); ok && ext4.UseDefaults(c.LyingSync) {
+		m.ext4 = ext4
 	}
 	if disk, ok := disk.(volume.Watchable); ok {
 		m.watch = disk.Watch(c.LyingSync)

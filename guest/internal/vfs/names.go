@@ -159,7 +159,11 @@ func Rename(from, to Place, mode RenameMode) (err error) {
 		if err := checkReplace(from.Node, to.Node); err != nil {
 			return err
 		}
-		return rebind(assignment{from, nil}, assignment{to, from.Node})
+		err = rebind(assignment{from, nil}, assignment{to, from.Node})
+		if err == nil && FlushesSource(from, to, mode) {
+			from.Node.Mount.ext4.NoteReplacement(from.Node.file)
+		}
+		return err
 	}
 	return rebind(assignment{from, to.Node}, assignment{to, from.Node})
 }

@@ -30,6 +30,8 @@ type Node struct {
 	text  string      // the content until then
 	lower *lowerState // nil unless the layer has the content, or entries of the directory
 
+	emptied bool // since the last close; set only with ext4's default options
+
 	links  int   // the number of entries that lead to it
 	parent *Node // with name, its latest place; nil for the root
 	name   string

@@ -31,7 +31,7 @@ const (
 // files that the violation names. If there is none of that, it tells the latest deletions.
 func (r *run) proposeFileEvents() []Event {
 	isNamed := r.matchNamedFiles()
-	events := slices.Concat(r.proposeNamedFiles(isNamed), r.proposeDiskErrors(), r.proposeLosses(isNamed), r.proposeOrphanedSync())
+	events := slices.Concat(r.proposeNamedFiles(isNamed), r.proposeDiskErrors(), r.proposeEviction(), r.proposeLosses(isNamed), r.proposeOrphanedSync())
 	if r.header.IsLiveness() {
 		return events
 	}
@@ -45,7 +45,7 @@ func newFileEvent(e *entry, p priority, prefix string) Event {
 	switch bare.Site = ""; {
 	case bare.Lost:
 		kind = Loss
-	case bare.IsDiskError():
+	case bare.IsDiskError(), bare.Op == fileop.Evict:
 		kind = DiskError
 	}
 	event := e.newEvent(kind, p, prefix+bare.String())
@@ -129,6 +129,17 @@ func (r *run) proposeDiskErrors() (events []Event) {
 		}
 	}
 	return events
+}
+
+// proposeEviction tells the last time that a file reverted after a failed sync.
+func (r *run) proposeEviction() []Event {
+	evictions := r.listFileEntries(func(e *entry) bool { return e.File.Op == fileop.Evict })
+	if len(evictions) == 0 {
+		return nil
+	}
+	e := newFileEvent(evictions[len(evictions)-1], essential, "")
+	e.Text += "; after the failed sync, reads return the older data on disk"
+	return []Event{e}
 }
 
 func isReaction(e, failed *entry) bool {

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/inspect/runlog"
@@ -56,6 +54,7 @@ func (c *Cluster) Describe(name string) *harness.Scenario {
 	s.Evidence = append(s.Evidence, c.stateNetworkEvidence()...)
 	c.extendWithServices(s)
 	c.addPreemption(&s.Space)
+	addDiskRules(&s.Space)
 	return s
 }
 
@@ -64,36 +63,6 @@ const shared = 1 << 30
 
 // tail is the quiet time in which clients ask for the last time.
 const tail = 10 * time.Second
-
-// otherRootSeeds is how many more times a plan is tried under ext4's rules. Other rules change the timing of a run, so a bug that
-// does not depend on them may be missed by chance.
-const otherRootSeeds = 4
-
-// compareWithExt4 returns the Annotate of a scenario with POSIX's rules. It takes copies of the scenario and of the nodes' options.
-func (c *Cluster) compareWithExt4(ext4 harness.Scenario, nodes []guest.Options) func(failed *harness.Result) string {
-	for i := range nodes {
-		nodes[i].POSIX = false
-	}
-	ext4.Build = func(r *harness.Run) { c.NewRun(r).build(nodes) }
-	return func(failed *harness.Result) string {
-		if failed.Contents.Get("crashes") == 0 {
-			return "also fails under ext4: no machine crashed, so the durability rules did not matter"
-		}
-		plan := failed.Plan
-		for other := range uint64(1 + otherRootSeeds) {
-			plan.Seed = failed.Plan.Seed + other
-			r := ext4.Run(plan, harness.Options{})
-			switch {
-			case r.Verdict != checkers.Invalid || r.Signature() != failed.Signature():
-			case other == 0:
-				return "also fails under ext4"
-			default:
-				return fmt.Sprintf("also fails under ext4, with %d as the plan's seed", plan.Seed)
-			}
-		}
-		return fmt.Sprintf("needs POSIX's rules: a directory was not synced (%d runs of this plan under ext4 did not fail this way)", 1+otherRootSeeds)
-	}
-}
 
 // annotateHangs adds the goroutines that matter to a scenario's notes on failures.
 func annotateHangs(s *harness.Scenario) {
