@@ -172,7 +172,7 @@ func (d *specDirectory) savePostgresImage(name string) {
 	}
 	home := filepath.Dir(filepath.Dir(servers[0]))
 	executables := []string{"/bin/sh"}
-	for tool := range strings.FieldsSeq("bash chmod chown env find getent id locale mkdir setpriv sleep") {
+	for tool := range strings.FieldsSeq("bash chmod chown env find getent id locale mkdir setpriv sleep sync") {
 		executables = append(executables, "/usr/bin/"+tool)
 	}
 	for file := range strings.FieldsSeq("bin/postgres bin/initdb bin/pg_ctl bin/psql lib/plpgsql.so lib/dict_snowball.so") {

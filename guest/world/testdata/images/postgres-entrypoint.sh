@@ -22,6 +22,7 @@ if [[ ! -s $PGDATA/PG_VERSION ]]; then
 	initdb -U "$role" --pwfile <(echo "${POSTGRES_PASSWORD:?}")
 	echo "host all all all $("$@" -C password_encryption)" >>"$PGDATA/pg_hba.conf"
 	echo "listen_addresses = '*'" >>"$PGDATA/postgresql.conf"
+	sync "$PGDATA"/*.conf
 
 	pg_ctl start --wait --options "-c listen_addresses="
 	sql=(psql -XAt -v ON_ERROR_STOP=on -U "$role")
