@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -127,6 +128,9 @@ func (b *Baseline) wipeServices(r *harness.Run) {
 
 func wipeNodes(r *harness.Run, ids []sim.NodeID) {
 	for _, id := range ids {
+		if _, isProxy := r.World.Node(id).(*realserver.Proxy); isProxy { // its servers have the data
+			continue
+		}
 		r.World.Crash(id)
 		r.Disk(id).Wipe()
 		r.World.Restart(id)

@@ -33,7 +33,6 @@ var endpoints = nemesis.Target{All: true}
 
 func skipWithoutServer(t *testing.T) {
 	t.Helper()
-	testtier.Long(t)
 	installed, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if _, err := guest.OpenCommand("sh"); err != nil || len(installed) == 0 {
 		t.Skip("it needs native programs and Debian's postgresql")
@@ -72,35 +71,53 @@ func throughout(f nemesis.Fault) nemesis.Event {
 	return nemesis.Event{Until: 20 * time.Second, Fault: f}
 }
 
-func TestClientsSeeTheConfiguredServer(t *testing.T) { runCase(t, shop, "configuration") }
+func TestClientsSeeTheConfiguredServer(t *testing.T) {
+	testtier.Long(t)
+	runCase(t, shop, "configuration")
+}
 
 func TestALostCommitHasEitherOutcome(t *testing.T) {
+	testtier.Long(t)
 	runCase(t, shop, "lost_commits 5", throughout(postgres.LostCommit{Target: endpoints}))
 	runCase(t, shop, "lost_commits 0", throughout(postgres.LostCommit{Target: endpoints, Rollback: true}))
 }
 
 func TestASlowCommitIsOvertakenAndOtherwiseUnchanged(t *testing.T) {
+	testtier.Long(t)
 	runCase(t, shop, "slow_commits", throughout(postgres.SlowCommit{Target: endpoints, By: 2 * time.Second}))
 }
 
 func TestBackendsAreTerminated(t *testing.T) {
+	testtier.Nightly(t)
 	runCase(t, shop, "terminate", nemesis.Event{At: time.Second, Fault: postgres.TerminateBackend{Target: endpoints, Pick: 3}})
 }
 
 func TestAStopDoesNotWaitForClients(t *testing.T) {
+	testtier.Nightly(t)
 	runCase(t, shop, "restart", nemesis.Event{At: 2 * time.Second, Until: 3 * time.Second, Fault: world.Stop{Target: nemesis.Target{Node: 1}}})
 }
 
 func TestTheReadEndpointLagsAndCatchesUp(t *testing.T) {
+	testtier.Long(t)
 	runCase(t, shop, "lag", nemesis.Event{Until: 4 * time.Second, Fault: postgres.ReplicaLag{Target: endpoints}})
 }
 
 func TestOnlyAnAsynchronousFailoverLosesAcknowledgedWrites(t *testing.T) {
+	testtier.Long(t)
 	failover := postgres.Failover{Target: endpoints, Lag: 2 * time.Second}
 	twice := []nemesis.Event{{At: 2 * time.Second, Fault: failover}, {At: 12 * time.Second, Fault: failover}}
 	runCase(t, shop+"\n    replication: asynchronous", "failovers 0", twice...)
 	first := runCase(t, shop, "failovers 1", twice...)
 	assert.Equal(t, first, runCase(t, shop, "failovers 1", twice...), "one seed, one hash")
+}
+
+func TestAPlanMayNotCrashTheProxy(t *testing.T) {
+	testtier.Nightly(t)
+	skipWithoutServer(t)
+	s, err := openCase(t, shop, "true")
+	require.NoError(t, err)
+	crash := nemesis.Event{At: time.Second, Until: 2 * time.Second, Fault: nemesis.Crash{Target: nemesis.Target{Node: 3}}}
+	assert.ErrorContains(t, s.Run(s.Calm(s.Space.Nodes.Min, crash), harness.Options{}).Err, "crash a server, such as postgres-1")
 }
 
 func TestWrongFieldsAreRefused(t *testing.T) {

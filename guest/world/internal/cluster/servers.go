@@ -165,7 +165,18 @@ func (r *Run) startService(s *Service, run *service.Run) *service.Instance {
 	if s.Deployment == nil {
 		return s.Start(run)
 	}
-	return s.Deployment.Start(&realserver.Run{Run: run, Supervisor: supervisor{r, s}, Groups: collect.Map(s.Groups, (*Group).IDs)})
+	instance := s.Deployment.Start(&realserver.Run{Run: run, Supervisor: supervisor{r, s}, Groups: collect.Map(s.Groups, (*Group).IDs)})
+	newProxy := instance.Node
+	booted := map[sim.NodeID]bool{}
+	instance.Node = func(id sim.NodeID) sim.Node {
+		if booted[id] { // only a plan that was edited by hand does this
+			r.Abort(r.cluster.ErrorAt(s.Field(), "the plan crashes %s, which is only a proxy; crash a server, such as %s", r.Name(id), s.ListServers()[0]))
+			return realserver.NewProxy(func() {})
+		}
+		booted[id] = true
+		return newProxy(id)
+	}
+	return instance
 }
 
 // supervisor implements realserver.Supervisor.
