@@ -71,6 +71,7 @@ func (b *Middlebox) ListFlows(id sim.NodeID) (flows []Flow) {
 		return nil
 	}
 	byAge := func(x, y *Conn) int { return cmp.Compare(x.order, y.order) }
+	//seedbed:ok map-order no two connections of a stack have the same order
 	for _, c := range slices.SortedFunc(maps.Values(s.conns), byAge) {
 		if f := c.flow(); !c.isLoopback() && b.isOpenAt(f, f.Client) && b.isOpenAt(f, f.Server) {
 			flows = append(flows, f)

@@ -32,6 +32,9 @@ func (r *run) proposeFaults(focus uint64) []Event {
 	for i, s := range r.steps {
 		if s.Kind == sim.KindCrash && s.N <= r.end {
 			events = append(events, r.describeCrash(i, faults))
+			if s.N == focus+1 && i > 0 && r.steps[i-1].N == focus && r.steps[i-1].Fault != nil {
+				focus = s.N // the fault at the focus is told with this crash
+			}
 		}
 	}
 	for _, f := range faults {

@@ -53,7 +53,7 @@ type connectionFault interface {
 
 func registerBreak[F connectionFault](kind string) {
 	nemesis.Register(nemesis.Kind[F]{
-		Name: kind, Usual: lasting(time.Second, 5*time.Second), OwnStream: true,
+		Name: kind, Usual: lasting(time.Second, 5*time.Second), OwnStream: true, StrikesDown: true,
 		Fields: func(f *F, c *nemesis.Codec) { *f = F(selector(*f).codeFields(c)) },
 		Draw:   func(f *F, d *nemesis.Drawing, _ nemesis.FaultKind) { *f = F(drawSelector(d)) },
 		Strike: func(f F, on *nemesis.Scene, id sim.NodeID, _ time.Duration) (heal func()) {
