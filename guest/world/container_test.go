@@ -25,10 +25,7 @@ func collectLines(t *testing.T, spec string, faults ...nemesis.Event) (lines []s
 			}
 		})
 	}
-	plan := s.Calm(1)
-	plan.Nodes = s.Plan(1).Nodes
-	plan.Faults = faults
-	result := s.Run(plan, harness.Options{})
+	result := s.Run(s.Calm(s.Plan(1).Nodes, faults...), harness.Options{})
 	require.Empty(t, result.Detail, spec)
 	return lines
 }
@@ -51,6 +48,13 @@ func TestStartTimeSetsEveryClock(t *testing.T) {
 	for _, start := range []string{"2031-05-06", "'2031-05-06'", "2031-05-05T23:00:00-03:00"} {
 		assert.Equal(t, []string{"2031-05-06", "2031-05-06"}, collectLines(t, spec+start), start)
 	}
+}
+
+func TestS3FollowsTheStartTime(t *testing.T) {
+	lines := collectLines(t, "nodes: 1\nargs: 'fetch=s3:9000'\nservices: {s3: {buckets: [logs]}}\nstart_time: 2031-05-06")
+	require.Len(t, lines, 1)
+	assert.Contains(t, lines[0], "Date: Tue, 06 May 2031")
+	assert.Contains(t, lines[0], "<CreationDate>2031-05-06")
 }
 
 func TestACertificateFromTheFutureGetsAHint(t *testing.T) {

@@ -13,12 +13,12 @@ const (
 	lastYear  = 2200
 )
 
-// OrDefault returns a start time in UTC. The zero time stands for the default.
+// OrDefault returns a start time in UTC, and in whole seconds as services assume. The zero time stands for the default.
 func OrDefault(start time.Time) time.Time {
 	if start.IsZero() {
 		return time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	}
-	return start.UTC()
+	return start.UTC().Truncate(time.Second)
 }
 
 // Parse reads a start time: a date with an optional time of day, in UTC unless it has an offset.

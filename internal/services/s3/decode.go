@@ -147,7 +147,7 @@ func (x *exchange) decodeConditions(prefix string) objectstore.Conditions {
 		if err != nil { // HTTP ignores an invalid date
 			return nil
 		}
-		return new(clock.Time(t.Sub(epoch)))
+		return new(clock.Time(t.Sub(x.epoch)))
 	}
 	return objectstore.Conditions{
 		IfMatch: x.Header.Get(prefix + "If-Match"), IfNoneMatch: x.Header.Get(prefix + "If-None-Match"),

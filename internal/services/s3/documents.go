@@ -47,8 +47,8 @@ func each[T any](items []T, encode func(T) markup) markup {
 
 func number(name string, n int) markup { return text(name, strconv.Itoa(n)) }
 
-func timestamp(name string, t clock.Time) markup {
-	return text(name, formatTime(t, "2006-01-02T15:04:05.000Z"))
+func (x *exchange) timestamp(name string, t clock.Time) markup {
+	return text(name, x.formatTime(t, "2006-01-02T15:04:05.000Z"))
 }
 
 func checksum(c objectstore.Checksum) markup { return optionalText("Checksum"+c.Algorithm, c.Value) }
@@ -82,7 +82,7 @@ func (x *exchange) encodeResult(r *objectstore.Response) markup {
 		return element("VersioningConfiguration")
 	case "ListBuckets":
 		return element("ListAllMyBucketsResult", owner, element("Buckets", each(r.Objects, func(b objectstore.Object) markup {
-			return element("Bucket", text("Name", b.Key), timestamp("CreationDate", b.Modified))
+			return element("Bucket", text("Name", b.Key), x.timestamp("CreationDate", b.Modified))
 		})))
 	case "GetObjectAttributes":
 		return x.encodeAttributes(r.Object)
@@ -96,9 +96,9 @@ func (x *exchange) encodeResult(r *objectstore.Response) markup {
 		return element("ListPartsResult", location, text("UploadId", x.Query.Get("uploadId")), truncation(r),
 			optionalText("NextPartNumberMarker", r.Next), each(r.Parts, encodePart))
 	case "CopyObject":
-		return element("CopyObjectResult", content, timestamp("LastModified", r.Modified))
+		return element("CopyObjectResult", content, x.timestamp("LastModified", r.Modified))
 	case "UploadPartCopy":
-		return element("CopyPartResult", content, timestamp("LastModified", r.Modified))
+		return element("CopyPartResult", content, x.timestamp("LastModified", r.Modified))
 	case "CreateMultipartUpload":
 		return element("InitiateMultipartUploadResult", location, text("UploadId", r.UploadID))
 	case "CompleteMultipartUpload":
@@ -170,7 +170,7 @@ func (x *exchange) encodeVersions(r *objectstore.Response) markup {
 }
 
 func (x *exchange) encodeEntry(o objectstore.Object) markup {
-	entry := text("Key", x.encodeKey(o.Key)) + timestamp("LastModified", o.Modified) + text("ETag", o.ETag) +
+	entry := text("Key", x.encodeKey(o.Key)) + x.timestamp("LastModified", o.Modified) + text("ETag", o.ETag) +
 		number("Size", o.Size) + encodeStorageClass(o)
 	if x.Op != "ListObjectsV2" || strings.EqualFold(x.Query.Get("fetch-owner"), "true") {
 		entry += owner
@@ -182,6 +182,6 @@ func (x *exchange) encodeUploads(r *objectstore.Response) markup {
 	return element("ListMultipartUploadsResult", text("Bucket", x.Bucket), x.encodePage(r),
 		optionalText("NextKeyMarker", x.encodeKey(r.Next)), optionalText("NextUploadIdMarker", r.UploadID),
 		each(r.Uploads, func(u objectstore.Upload) markup {
-			return element("Upload", text("Key", x.encodeKey(u.Key)), text("UploadId", u.ID), timestamp("Initiated", u.Initiated))
+			return element("Upload", text("Key", x.encodeKey(u.Key)), text("UploadId", u.ID), x.timestamp("Initiated", u.Initiated))
 		}))
 }

@@ -14,15 +14,12 @@ import (
 	"github.com/seedbed-sim/seedbed/models/objectstore"
 )
 
-// epoch is what programs' clocks read at the world's time 0.
-var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-
-func formatTime(t clock.Time, layout string) string {
-	return epoch.Add(time.Duration(t)).Format(layout)
+func (x *exchange) formatTime(t clock.Time, layout string) string {
+	return x.epoch.Add(time.Duration(t)).Format(layout)
 }
 
 func (x *exchange) encodeResponse(now clock.Time, r *objectstore.Response, d objectstore.Delivery) (head []byte, body string) {
-	h := http.Header{"Date": {formatTime(now, http.TimeFormat)}, "X-Amz-Request-Id": {fmt.Sprintf("%016X", int64(now))}}
+	h := http.Header{"Date": {x.formatTime(now, http.TimeFormat)}, "X-Amz-Request-Id": {fmt.Sprintf("%016X", int64(now))}}
 	length := 0
 	switch {
 	case r.Status == http.StatusNotModified:
@@ -47,7 +44,7 @@ func (x *exchange) encodeResponse(now clock.Time, r *objectstore.Response, d obj
 		h.Set("Connection", "close")
 	}
 	if r.OK() && x.Op == "GetObjectAttributes" {
-		h.Set("Last-Modified", formatTime(r.Modified, http.TimeFormat))
+		h.Set("Last-Modified", x.formatTime(r.Modified, http.TimeFormat))
 	}
 	status := r.Status
 	if d == objectstore.ErrorInBody {
@@ -62,7 +59,7 @@ func (x *exchange) encodeResponse(now clock.Time, r *objectstore.Response, d obj
 
 func (x *exchange) describeObject(h http.Header, r *objectstore.Response) {
 	h.Set("Etag", r.ETag)
-	h.Set("Last-Modified", formatTime(r.Modified, http.TimeFormat))
+	h.Set("Last-Modified", x.formatTime(r.Modified, http.TimeFormat))
 	h.Set("Accept-Ranges", "bytes")
 	h.Set("Content-Type", "binary/octet-stream")
 	for _, m := range r.Metadata {

@@ -75,7 +75,11 @@ func (c *config) Open(name string) (*service.Service, error) {
 			used.countRequests(r)
 			return &service.Instance{
 				Output: c.watchUnseekableBodies(r.Unsupported),
-				Node:   func(sim.NodeID) sim.Node { return c.newNode(r.Unsupported) },
+				Node: func(sim.NodeID) sim.Node {
+					n := c.newNode(r.Unsupported)
+					n.startTime = r.StartTime
+					return n
+				},
 			}
 		},
 	}, nil
@@ -98,6 +102,7 @@ type node struct {
 	*objectstore.Server
 	config      *config
 	unsupported func(request string)
+	startTime   time.Time
 	env         sim.Env
 	tcp         *service.Server
 	silenced    []connection // by the key of their timer

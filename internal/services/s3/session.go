@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/base/calendar"
 	"github.com/seedbed-sim/seedbed/internal/contract/s3route"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -44,6 +45,7 @@ type exchange struct {
 	quiet bool // DeleteObjects reports only errors
 
 	scheme  string
+	epoch   time.Time // the date at the world's time 0
 	arrived time.Time // when the head was complete
 }
 
@@ -52,7 +54,8 @@ func (s *session) readRequests() {
 		x, err := s.readRequest()
 		switch {
 		case err != nil:
-			s.sendResponse(&exchange{Request: &http.Request{Close: true}}, fail(400, "BadRequest", "%v", err), objectstore.Intact)
+			x = &exchange{Request: &http.Request{Close: true}, epoch: calendar.OrDefault(s.node.startTime)}
+			s.sendResponse(x, fail(400, "BadRequest", "%v", err), objectstore.Intact)
 		case x != nil:
 			s.serveRequest(x)
 		default:
@@ -102,7 +105,8 @@ func (s *session) readHead() error {
 	limit := int64(s.node.config.MaxObjectBytes)*9/8 + 2<<20
 	x := &exchange{Request: r, Route: s3route.Parse(r.Method, r.Host, s.node.config.name, r.URL, r.Header.Get("X-Amz-Copy-Source") != "")}
 	x.scheme = s.node.config.scheme()
-	x.arrived = epoch.Add(time.Duration(s.node.env.Now()))
+	x.epoch = calendar.OrDefault(s.node.startTime)
+	x.arrived = x.epoch.Add(time.Duration(s.node.env.Now()))
 	x.body = bodyReader{chunked: r.ContentLength < 0, left: max(r.ContentLength, 0), limit: limit, trailers: r.Header}
 	switch s.current = x; {
 	case !strings.EqualFold(r.Header.Get("Expect"), "100-continue"):

@@ -35,6 +35,12 @@ func performContainerHabit(habit, value string) {
 		}
 		name, _ := io.ReadAll(conn)
 		fmt.Println("say", string(name), "at", conn.RemoteAddr())
+	case "fetch":
+		if conn, err := net.Dial("tcp", value); err == nil {
+			io.WriteString(conn, "GET / HTTP/1.1\r\nHost: s3\r\nConnection: close\r\n\r\n")
+			response, _ := io.ReadAll(conn)
+			fmt.Printf("say %q\n", response)
+		}
 	case "drain":
 		stop := make(chan os.Signal, 1)
 		signal.Notify(stop, syscall.SIGTERM)
