@@ -25,6 +25,14 @@ func (n *node) Suspend() (*unwind.Process, error) {
 	return n.process.suspend(), nil
 }
 
+// Processes returns the live processes of the machine, of both kinds.
+func (n *node) Processes() []*kernel.Process {
+	if n.machine == nil {
+		return nil
+	}
+	return n.machine.Processes()
+}
+
 func (g *process) suspend() *unwind.Process {
 	p := &unwind.Process{Table: g.program.image.symbols, Memory: g.memory, SP: uint64(uint32(g.instance.globals[stackGlobal].Get()))}
 	p.TrapPC = g.trapPC

@@ -78,7 +78,8 @@ func release(f file) {
 type descriptor struct {
 	file        file
 	closeOnExec bool
-	registered  bool // with the back end's poller
+	registered  bool   // with the back end's poller
+	site        string // see Process.DescriptorSite
 }
 
 // install gives a file the lowest free descriptor. On failure a new file is closed.
@@ -103,6 +104,7 @@ func (p *Process) installFrom(number int, f file, closeOnExec bool) (int64, erro
 		p.descriptors = append(p.descriptors, descriptor{})
 	}
 	p.descriptors[number] = descriptor{file: f, closeOnExec: closeOnExec}
+	p.maybeRecordSite(number)
 	return int64(number), nil
 }
 

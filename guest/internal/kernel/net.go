@@ -27,6 +27,7 @@ type network struct {
 	unixNames map[unixName]*unixSocket
 	carriers  []*unixSocket // includes every socket that has files in its queue
 	lastInode uint64        // of the latest socket
+	reads     int           // of TCP sockets that had data
 }
 
 // loopbackCost is the CPU time, on the slowest machine, of taking a packet through the stack to another local socket.

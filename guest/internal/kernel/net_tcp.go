@@ -19,6 +19,7 @@ type tcpSocket struct {
 
 	forwarded *loopbackNames // nil unless conn was dialled to a forwarded port
 
+	accepted  bool // from a listener
 	connected bool // connect or accept has returned success
 	dialling  bool // Config.Contact has yet to hear of the connection
 }
@@ -99,6 +100,7 @@ func (s *tcpSocket) accept() (socket, error) {
 	}
 	accepted := s.net.newTCPSocket(s.family)
 	accepted.conn = conn
+	accepted.accepted = true
 	accepted.connected = true
 	accepted.options = s.options
 	accepted.readTimeout = s.readTimeout
@@ -266,7 +268,11 @@ func (s *tcpSocket) read(b []byte) (int, error) {
 		return 0, linux.ENOTCONN
 	}
 	s.maybeNoteContact()
-	return s.conn.Read(b)
+	n, err := s.conn.Read(b)
+	if n > 0 {
+		s.net.reads++
+	}
+	return n, err
 }
 
 func (s *tcpSocket) receive(m *message) (int, error) {
@@ -284,6 +290,7 @@ func (s *tcpSocket) receive(m *message) (int, error) {
 	}
 	if !m.peeks() {
 		s.conn.Consume(n)
+		s.net.reads++
 	}
 	return n, nil
 }

@@ -54,6 +54,7 @@ type Process struct {
 
 	descriptors []descriptor // by number; each holds a reference to its file
 	firstFree   int          // no lower descriptor is free
+	sitesWanted int          // how many more descriptors record their call site
 	cwd         *vfs.Node    // a directory, which may have been removed
 	umask       uint32
 	credentials credentials

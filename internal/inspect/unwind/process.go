@@ -98,6 +98,31 @@ func (p *Process) Activities(list List) iter.Seq2[int, Activity] {
 	}
 }
 
+// Census is what is known of a goroutine without unwinding its stack. It is zero for an unused slot of the list.
+type Census struct {
+	Activity
+	Address uint64 // for ReadGoroutine
+	Creator uint64 // the return address of its go statement
+}
+
+// TakeCensus yields the Census of each slot of the list.
+func (p *Process) TakeCensus(list List) iter.Seq2[int, Census] {
+	m := memory(p.Memory)
+	return func(yield func(int, Census) bool) {
+		array := m.read64(uint64(list))
+		for slot, activity := range p.Activities(list) {
+			c := Census{Activity: activity}
+			if activity.ID != 0 {
+				c.Address = m.read64(array + 8*uint64(slot))
+				c.Creator = m.read64(c.Address + p.Table.layout.creator)
+			}
+			if !yield(slot, c) {
+				return
+			}
+		}
+	}
+}
+
 // Goroutines yields the live goroutines, each with its slot in the list.
 func (p *Process) Goroutines(list List) iter.Seq2[int, Goroutine] {
 	return func(yield func(int, Goroutine) bool) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/checkers"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster/leak"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -30,6 +31,7 @@ func (c *Cluster) reviewSweep(t *harness.Tally) []harness.Remark {
 		remarkOnCounts(t, allowedMessage, "allowed panics", "programs panicked as the spec allows"),
 		c.remarkOnCertificateDates(t),
 		remarkOnShutdowns(t),
+		leak.Review(t),
 	)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster/leak"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -69,12 +70,13 @@ func (r *Run) build(nodes []guest.Options) {
 		r.awaitSetup(running)
 	}
 	var waits openWaits
+	awaitRecovery := r.watchLeaks()
 	await := func(name string, wait harness.Progress) {
-		r.Liveness(name, r.WithDeadline(r.loopback.annotate(waits.track(withCause(running, wait)))))
+		awaitRecovery(name, r.WithDeadline(r.loopback.annotate(waits.track(withCause(running, wait)))))
 	}
-	r.Liveness("all programs run", r.WithDeadline(r.loopback.annotate(r.awaitStability(waits.track(running)))))
+	awaitRecovery("all programs run", r.WithDeadline(r.loopback.annotate(r.awaitStability(waits.track(running)))))
 	r.startServices(func(name string, wait harness.Progress) {
-		r.Liveness(name, r.WithDeadline(withCause(running, waits.postpone(wait))))
+		awaitRecovery(name, r.WithDeadline(withCause(running, waits.postpone(wait))))
 	})
 	for _, d := range drivers {
 		if d.Start != nil {
@@ -89,6 +91,24 @@ func (r *Run) build(nodes []guest.Options) {
 		if slices.ContainsFunc(slices.Collect(maps.Values(c.Operators)), Action.ChangesMembership) {
 			await("membership changes complete", afterChanges(changes, running))
 		}
+	}
+}
+
+// watchLeaks returns a replacement for Liveness. Leaks are counted once all of its waits are done.
+func (r *Run) watchLeaks() func(name string, wait harness.Progress) {
+	servers := collect.Map(r.cluster.Servers(), func(n *Node) sim.NodeID { return n.ID })
+	watcher := leak.Watch(r.Run, servers, func(id sim.NodeID) string { return r.describeProgram(r.node(id)) })
+	var waits openWaits
+	return func(name string, wait harness.Progress) {
+		tracked := waits.track(wait)
+		wait.Await = func() (progress uint64, done bool) {
+			progress, done = tracked.Await()
+			if waits == 0 {
+				watcher.Finish(r.Healthy(nil))
+			}
+			return progress, done
+		}
+		r.Liveness(name, wait)
 	}
 }
 

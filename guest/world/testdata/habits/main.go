@@ -103,6 +103,10 @@ func main() {
 			}
 		case "gossip":
 			gossip(value)
+		case "serve-bytes":
+			serveBytes(value)
+		case "send-bytes":
+			sendBytes(value)
 		default:
 			performContainerHabit(habit, value)
 		}
