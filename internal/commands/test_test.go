@@ -56,8 +56,8 @@ func TestEachFailingTestIsReported(t *testing.T) {
 func TestStartTimeDatesTheTests(t *testing.T) {
 	testtier.Long(t)
 	reports, _ := testMixed(t, 1, "--env", "CASE=date", "--start-time", "2029-01-01")
-	requireReports(t, reports, `TestDate(?s:.*)clocks start on 2029-01-01; set --start-time(?s:.*)again: .* --start-time 2029-01-01`)
-	testMixed(t, 0, "--env", "CASE=date", "--start-time", "2030-01-01", "--run", "TestDate")
+	requireReports(t, reports, `TestOften(?s:.*)clocks start on 2029-01-01; set --start-time(?s:.*)again: .* --start-time 2029-01-01`)
+	testMixed(t, 0, "--env", "CASE=date", "--start-time", "2030-01-01", "--run", "TestOften")
 }
 
 func TestAssertionsFailTheirTests(t *testing.T) {

@@ -131,7 +131,7 @@ func TestATopicLimitsAndStampsItsBatches(t *testing.T) {
 		p, large := c.connect(1), strings.Repeat("x", 1100_000)
 		p.expect(model.None, createTopic("c", "max.message.bytes=2000000", "message.timestamp.type=LogAppendTime"))
 		p.expect(model.MessageTooLarge, produce("a", large))
-		want := unixMillis(c.run.World.Now())
+		want := c.run.StartTime.Add(time.Duration(c.run.World.Now())).UnixMilli()
 		for range 2 { // the second is a retry
 			r := p.callAndSettle(produceAs("", model.Producer{ID: 1}, 0, "c", large))
 			assert.Equal(t, want, r.(*kmsg.ProduceResponse).Topics[0].Partitions[0].LogAppendTime)

@@ -51,7 +51,7 @@ func (x *exchange) admitBatch(topic string, raw []byte) (model.Batch, model.Code
 		x.cluster.run.Unsupported(fmt.Sprintf("a batch of more than %d MiB, or %d MiB once decompressed", maxBatchBytes>>20, maxInflatedBytes>>20))
 	}
 	if code == model.None && t != nil && t.LogAppendTime {
-		stampBatch(&batch, unixMillis(x.env.Now()))
+		stampBatch(&batch, x.cluster.unixMillis(x.env.Now()))
 	}
 	return batch, code
 }
@@ -132,7 +132,7 @@ func (x *exchange) encodeFetched(index int32, f model.Fetched) kmsg.FetchRespons
 			kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: txn.ProducerID, FirstOffset: txn.FirstOffset})
 	}
 	for _, b := range f.Batches {
-		p.RecordBatches = appendBatch(p.RecordBatches, b)
+		p.RecordBatches = appendBatch(p.RecordBatches, x.cluster.withControlRecord(b))
 	}
 	return p
 }

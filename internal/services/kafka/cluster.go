@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/calendar"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -196,6 +197,6 @@ func (c *cluster) listViews() (views []harness.View) {
 }
 
 // unixMillis uses the date at which the clocks of real programs start.
-func unixMillis(t clock.Time) int64 {
-	return time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(t)).UnixMilli()
+func (c *cluster) unixMillis(t clock.Time) int64 {
+	return calendar.OrDefault(c.run.StartTime).Add(time.Duration(t)).UnixMilli()
 }

@@ -34,7 +34,8 @@ func runCluster(t *testing.T, settings *config, body func(c *testCluster)) harne
 	c := &testCluster{t: t}
 	s := &harness.Scenario{Name: "kafka", Judge: func(*harness.Run) { c.instance().Judge() }, Build: func(r *harness.Run) {
 		c.cluster = settings.deploy("kafka").startCluster(&service.Run{
-			Run: r, Nodes: r.Servers(), Unsupported: func(request string) { c.unsupported = append(c.unsupported, request) },
+			StartTime: time.Date(2031, time.May, 6, 0, 0, 0, 0, time.UTC),
+			Run:       r, Nodes: r.Servers(), Unsupported: func(request string) { c.unsupported = append(c.unsupported, request) },
 			Await: func(name string, p harness.Progress) {
 				p.Budget = 10 * time.Second
 				r.Liveness(name, p)

@@ -73,7 +73,7 @@ func (f *feed) produceRecord() {
 		"{n}", fmt.Sprint(f.appended+1), "{key}", key, "{other}", drawKey(), "{amount}", fmt.Sprint(1+f.random.IntN(100))).Replace(f.Value)
 	q := &model.ProduceRequest{Acks: model.AcksAll, Timeout: time.Second, Partitions: []model.ProducePartition{{
 		Partition: partitionOf(f.topic.Name, choosePartition([]byte(key), f.topic.Partitions)),
-		Batch:     model.Batch{Records: []model.Record{{Timestamp: unixMillis(world.Now()), Key: []byte(key), Value: []byte(value)}}},
+		Batch:     model.Batch{Records: []model.Record{{Timestamp: f.cluster.unixMillis(world.Now()), Key: []byte(key), Value: []byte(value)}}},
 	}}}
 	for _, id := range f.cluster.run.Nodes {
 		refused := false // at once, and so before an append

@@ -167,6 +167,20 @@ func sealBatch(raw []byte) {
 	binary.BigEndian.PutUint32(raw[checksumAt:], crc32.Checksum(raw[attributesAt:], castagnoli))
 }
 
+// withControlRecord returns a batch as clients see it. The model stores a transaction marker without its record.
+func (c *cluster) withControlRecord(b *model.Batch) *model.Batch {
+	if b.Marker == model.NoMarker {
+		return b
+	}
+	key := kmsg.ControlRecordKey{Type: kmsg.ControlRecordKeyTypeAbort}
+	if b.Marker == model.CommitMarker {
+		key.Type = kmsg.ControlRecordKeyTypeCommit
+	}
+	marker := *b
+	marker.Records = []model.Record{{Timestamp: c.unixMillis(b.AppendedAt), Key: key.AppendTo(nil), Value: new(kmsg.EndTxnMarker).AppendTo(nil)}}
+	return &marker
+}
+
 func buildBatch(b *model.Batch) *kmsg.RecordBatch {
 	out := &kmsg.RecordBatch{Magic: batchMagic, LastOffsetDelta: b.Count - 1, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1}
 	if b.Producer.ID > 0 {
@@ -175,16 +189,10 @@ func buildBatch(b *model.Batch) *kmsg.RecordBatch {
 	if b.Transactional {
 		out.Attributes = transactionalFlag
 	}
-	records := b.Records
 	if b.Marker != model.NoMarker {
-		key := kmsg.ControlRecordKey{Type: kmsg.ControlRecordKeyTypeAbort}
-		if b.Marker == model.CommitMarker {
-			key.Type = kmsg.ControlRecordKeyTypeCommit
-		}
 		out.Attributes, out.FirstSequence = transactionalFlag|controlFlag, -1
-		records = []model.Record{{Timestamp: unixMillis(b.AppendedAt), Key: key.AppendTo(nil), Value: new(kmsg.EndTxnMarker).AppendTo(nil)}}
 	}
-	for i, r := range records {
+	for i, r := range b.Records {
 		if i == 0 {
 			out.FirstTimestamp = r.Timestamp
 		}

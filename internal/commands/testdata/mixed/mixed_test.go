@@ -21,6 +21,9 @@ func TestOften(t *testing.T) {
 	if is("seeds") && rand.IntN(2) == 0 {
 		t.Error("heads")
 	}
+	if is("date") && time.Now().Year() < 2030 {
+		t.Error("certificate is not yet valid")
+	}
 }
 
 func TestRarely(t *testing.T) {
