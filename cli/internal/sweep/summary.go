@@ -11,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/cli/internal/app"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/contract/counts"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/frontend/junit"
 )
@@ -199,6 +200,9 @@ func (s *sweep) printAll(p *part) {
 	t := cmdline.Table{Right: 3}
 	t.Add("count", "median", "floor", "total")
 	for _, name := range p.Counts() {
+		if strings.HasPrefix(name, counts.ForRemark) {
+			continue
+		}
 		t.Add(name, strconv.FormatInt(p.Median(name), 10), floors[name], strconv.FormatInt(p.Total(name), 10))
 	}
 	fmt.Fprint(s.Stdout, "\n", t.String())

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/contract/counts"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -18,8 +19,8 @@ const (
 	minOverdueShutdowns = 2
 
 	// The prefixes of counts, which end with the name of a program.
-	timelyShutdown  = "shutdowns in time: "
-	overdueShutdown = "shutdowns overdue: "
+	timelyShutdown  = counts.ForRemark + "shutdowns in time: "
+	overdueShutdown = counts.ForRemark + "shutdowns overdue: "
 )
 
 // gracePeriod is how long a program has between SIGTERM and SIGKILL.

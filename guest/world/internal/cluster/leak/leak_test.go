@@ -15,6 +15,8 @@ func TestTrendsFollowRequestsAndNotTime(t *testing.T) {
 	assert.Equal(t, unclear, series{5, 15, 15, 25, 35, 35, 6}.classify(requests), "released after recovery")
 	assert.Equal(t, unclear, series{5, 20, 5, 5, 35, 35, 35}.classify(requests), "one burst")
 	assert.Equal(t, unclear, series{0, 10, 20, 30}.classify([]int{0, 10, 20, 30}), "a short life")
+	assert.Equal(t, growing, series{0, 5, 10, 60}.classify([]int{0, 5, 10, 60}), "most requests at once")
+	assert.Equal(t, unclear, series{0, 0, 20}.classify([]int{0, 0, 60}), "all requests at once")
 }
 
 func TestABoundInOneSeedExcusesGrowthBelowIt(t *testing.T) {

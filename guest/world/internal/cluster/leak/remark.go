@@ -5,16 +5,17 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/contract/counts"
 )
 
 // The prefixes of counts, which continue with a subject: a program and a kind of resource. Sums are all that Review needs, so
 // merged tallies get the same remark.
 const (
-	growingProcesses = "processes with growth: "
-	growingResources = "held after growth: "
-	boundedProcesses = "processes at a bound: "
-	boundedResources = "held at a bound: "
-	growthSite       = "site of growth: " // the subject is followed by siteSeparator and the site
+	growingProcesses = counts.ForRemark + "processes with growth: "
+	growingResources = counts.ForRemark + "held after growth: "
+	boundedProcesses = counts.ForRemark + "processes at a bound: "
+	boundedResources = counts.ForRemark + "held at a bound: "
+	growthSite       = counts.ForRemark + "site of growth: " // the subject is followed by siteSeparator and the site
 	siteSeparator    = ", "
 )
 
@@ -22,19 +23,19 @@ const (
 const maxSeedsPerGrowth = 25
 
 // record counts one process. site says where its resources wait or were opened, and may be empty.
-func (w *Watcher) record(subject string, t trend, counts series, site string) {
+func (w *Watcher) record(subject string, t trend, held series, site string) {
 	contents := &w.run.Contents
 	subject = harness.Printable(subject)
 	switch t {
 	case growing:
 		contents.Add(growingProcesses+subject, 1)
-		contents.Add(growingResources+subject, int64(counts.last()))
+		contents.Add(growingResources+subject, int64(held.last()))
 		if site != "" {
 			contents.Add(growthSite+subject+siteSeparator+harness.Printable(site), 1)
 		}
 	case bounded:
 		contents.Add(boundedProcesses+subject, 1)
-		contents.Add(boundedResources+subject, int64(counts.last()))
+		contents.Add(boundedResources+subject, int64(held.last()))
 	}
 }
 

@@ -5,9 +5,11 @@ import (
 	"sort"
 )
 
-// A trend needs a process that has lived through minRequests, and has gained minGrowth resources of one kind.
+// A trend needs a process that has lived through minRequests, and has gained minGrowth resources of one kind. Growth needs
+// minRises samples, since a single burst hides whether it filled a pool.
 const (
-	minRequests = 48
+	minRises    = 3
+	minRequests = 36
 	minGrowth   = 12
 )
 
@@ -26,6 +28,18 @@ func (s series) increment(samples int) series {
 func (s series) last() int { return s[len(s)-1] }
 func (s series) gain() int { return s.last() - s[0] }
 
+// countLastingRises counts the samples after which the series is higher for good.
+func (s series) countLastingRises() (rises int) {
+	lowest := s.last()
+	for _, held := range slices.Backward(s) {
+		if held < lowest {
+			lowest = held
+			rises++
+		}
+	}
+	return rises
+}
+
 type trend int
 
 const (
@@ -43,15 +57,19 @@ func (s series) classify(requests []int) trend {
 		return unclear
 	}
 	keptAfter := func(thirds int) int {
-		sample := sort.SearchInts(requests, requests[0]+total*thirds/3+1) - 1
-		return slices.Min(s[sample:])
+		// Requests come in bursts, so interpolate between the samples around the boundary.
+		boundary := requests[0] + total*thirds/3
+		next := sort.SearchInts(requests, boundary+1)
+		before := slices.Min(s[next-1:])
+		after := slices.Min(s[next:])
+		return before + (after-before)*(boundary-requests[next-1])/(requests[next]-requests[next-1])
 	}
 	early := keptAfter(1) - slices.Min(s)
 	middle := keptAfter(2) - keptAfter(1)
 	late := s.last() - keptAfter(2)
 	const growingShare, boundedShare = 6, 20 // a steady leak gains 1/3 in each part
 	switch {
-	case min(early, middle, late)*growingShare >= lasting:
+	case min(early, middle, late)*growingShare >= lasting && s.countLastingRises() >= minRises:
 		return growing
 	case late*boundedShare <= lasting:
 		return bounded
