@@ -79,7 +79,7 @@ func TestProgramsReachAService(t *testing.T) {
 		assert.Equal(t, checkers.Valid, r.Verdict, r.Detail)
 	}
 	exempt := slices.DeleteFunc(nemesis.FaultNames(), func(kind string) bool { return !s.Space.Exempts(kind, 3) })
-	assert.Equal(t, []string{"kill", "pause", "stop"}, exempt)
+	assert.Equal(t, []string{"dns_failure", "kill", "pause", "stop"}, exempt)
 }
 
 func TestAnUnusedServiceFailsTheSweep(t *testing.T) {
