@@ -64,13 +64,20 @@ func (c *cluster) awaitServers(servers []sim.NodeID) {
 
 const pollInterval = 200 * time.Millisecond
 
-// pollServer repeats a query until it returns a row, and passes on the first value.
+// pollServer repeats a query until it returns a row, and passes on the first value. A new connection gets through sooner after an outage
+// than TCP's backoff, so the timeout starts short. It grows for servers that are slow.
 func (c *cluster) pollServer(server sim.NodeID, sql string, done func(value string)) {
-	c.queryServer(server, c.config.mainDatabase(), sql, func(r queryResult) {
-		if r.err == nil && len(r.rows) > 0 {
-			done(string(r.rows[0][0]))
-			return
-		}
-		c.proxies[0].After(pollInterval, func() { c.pollServer(server, sql, done) })
-	})
+	timeout := time.Second
+	var attempt func()
+	attempt = func() {
+		c.queryWithin(timeout, server, c.config.mainDatabase(), sql, func(r queryResult) {
+			if r.err == nil && len(r.rows) > 0 {
+				done(string(r.rows[0][0]))
+				return
+			}
+			timeout += pollInterval
+			c.proxies[0].After(pollInterval, attempt)
+		})
+	}
+	attempt()
 }

@@ -29,6 +29,7 @@ const standbySettings = `
 primary_conninfo = 'host=%s port=%d user=%s sslmode=disable gssencmode=disable'
 wal_keep_size = 1TB
 wal_retrieve_retry_interval = 1s
+wal_receiver_status_interval = 2s
 hot_standby_feedback = on
 `
 

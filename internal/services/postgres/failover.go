@@ -73,6 +73,10 @@ func (c *cluster) beginFailover(lag time.Duration) {
 		c.closeSessions(func(s *session) bool { return s.backend == 0 && !s.isStandby() })
 	}
 	successor := c.servers[c.findSuccessor(c.primary)]
+	if !c.config.isSynchronous() && slices.Contains(c.readable, successor) { // it may be behind, and the primary down
+		c.cutOffPrimary(successor, lag)
+		return
+	}
 	c.pollServer(c.primary, "select pg_current_wal_flush_lsn()", func(position string) {
 		caughtUp := "select 1 where greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) >= " + quoteLiteral(position)
 		c.pollServer(successor, caughtUp, func(string) { c.cutOffPrimary(successor, lag) })

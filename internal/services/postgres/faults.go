@@ -20,8 +20,8 @@ const (
 )
 
 var ownFaults = []nemesis.FaultKind{
-	nemesis.Often(lostCommitKind, 4), nemesis.Often(slowCommitKind, 4), nemesis.Often(terminateKind, 3),
-	nemesis.Often(replicaLagKind, 2), nemesis.Often(failoverKind, 2),
+	nemesis.Often(lostCommitKind, 4), nemesis.Often(slowCommitKind, 6), nemesis.Often(terminateKind, 3),
+	nemesis.Often(replicaLagKind, 2), nemesis.Often(failoverKind, 4),
 }
 
 // LostCommit closes the connections of the next commits, before the client has an answer.

@@ -51,12 +51,16 @@ func (c *cluster) queryPrimary(database, sql string, done func(queryResult)) {
 
 // queryServer must be called in a handler of the first proxy.
 func (c *cluster) queryServer(server sim.NodeID, database, sql string, done func(queryResult)) {
+	c.queryWithin(queryTimeout, server, database, sql, done)
+}
+
+func (c *cluster) queryWithin(timeout time.Duration, server sim.NodeID, database, sql string, done func(queryResult)) {
 	var cancelTimeout func()
 	a := c.startQuery(server, database, sql, func(r queryResult) {
 		cancelTimeout()
 		done(r)
 	})
-	cancelTimeout = c.proxies[0].After(queryTimeout, a.fail)
+	cancelTimeout = c.proxies[0].After(timeout, a.fail)
 }
 
 // startQuery is queryServer without a timeout. It reuses connections, since each costs the server a process.

@@ -68,6 +68,9 @@ func (p *Proxy) Timeout(_ sim.Env, t sim.Timer) {
 	p.pollConns()
 }
 
+// Inspect implements sim.Inspector. Without it, traces would show every buffer.
+func (p *Proxy) Inspect() any { return struct{ Connections int }{len(p.conns)} }
+
 // Listen calls accept for each connection to a port, which must be free.
 func (p *Proxy) Listen(port uint16, accept func(c *Conn)) {
 	l, err := p.stack.Listen(port)
