@@ -12,6 +12,7 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	_ "github.com/seedbed-sim/seedbed/internal/services/postgres" // registers its kind
 	"github.com/seedbed-sim/seedbed/internal/services/realserver"
+	_ "github.com/seedbed-sim/seedbed/internal/services/redis" // registers its kind
 	"github.com/seedbed-sim/seedbed/sim"
 )
 

@@ -151,6 +151,12 @@ func (c *Conn) Input() []byte { return slices.Clip(c.input) }
 // Consume drops the first n bytes of Input.
 func (c *Conn) Consume(n int) { c.input = c.input[n:] }
 
+// ForwardInput sends all of Input to the Sink.
+func (c *Conn) ForwardInput() {
+	c.Sink.Send(c.input)
+	c.input = nil
+}
+
 // Ended reports whether no more input will arrive.
 func (c *Conn) Ended() bool { return c.ended }
 
