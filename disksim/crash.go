@@ -1,6 +1,8 @@
 package disksim
 
 import (
+	"slices"
+
 	"github.com/seedbed-sim/seedbed/internal/contract/searchhook"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -110,6 +112,9 @@ func (d *Disk) decide() {
 				s.blocks = &blocks{removed: d.removed, reached: make(map[int64]bool)}
 			}
 			s.run()
+			if d.ordersAppends {
+				s.cutAtFirstHole()
+			}
 			torn = torn || s.torn
 			d.stats.BytesLost += s.lost
 			d.stats.Stale += s.stale
@@ -232,6 +237,30 @@ func (s *settling) run() {
 	default:
 		s.byMutation()
 	}
+}
+
+// cutAtFirstHole ends a file, if all its unsynced mutations are appends, before the first byte that the crash has lost.
+func (s *settling) cutAtFirstHole() {
+	isOther := func(m mutation) bool { return m.isCut() || m.off != m.size }
+	if s.mode == KeepAll || slices.ContainsFunc(s.log, isOther) {
+		return
+	}
+	s.replay(func(m *mutation, piece []byte) {
+		if m.off < s.size {
+			left := s.appendTo(nil, m.off, min(m.end, s.size))
+			for i := range left {
+				if left[i] != piece[i] {
+					s.resize(m.off + int64(i))
+					break
+				}
+			}
+		}
+		if m.end > s.size {
+			s.watcher.noteMissed(m.seq, max(m.off, s.size), m.end)
+		}
+	})
+	s.lost = s.top - s.size
+	s.stale = 0
 }
 
 // rewind undoes log, keeping what was written, and leaves zeros up to top.

@@ -44,6 +44,8 @@ type Disk struct {
 	nextLoss *searchhook.Loss  // replaces the draws of the next crash; usually nil
 	spared   searchhook.Spared // what no crash loses; usually nothing
 
+	ordersAppends bool // no crash leaves a hole in appended data
+
 	unix *unixDisk    // nil until it is mounted
 	ext4 *ext4Journal // nil unless this boot has mounted it with Config.Ext4Defaults, and syncs work
 

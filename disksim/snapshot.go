@@ -19,6 +19,8 @@ func (c controller) SetLoss(loss searchhook.Loss) { c.disk.nextLoss = &loss }
 
 func (c controller) Spare(s searchhook.Spared) { c.disk.spared = s }
 
+func (c controller) OrderAppends() { c.disk.ordersAppends = true }
+
 func (c controller) Version() any {
 	type version struct {
 		stats         Stats
@@ -115,7 +117,7 @@ func (c *content) digest() uint64 {
 func (d *Disk) clone(cloneFile func(*inode) *inode) *Disk {
 	file := memoize(cloneFile)
 	name := memoize(func(e *entry) *entry { return &entry{name: e.name, live: file(e.live), durable: file(e.durable)} })
-	c := &Disk{config: d.config, seed: d.seed, id: d.id, issued: d.issued, crashes: d.crashes}
+	c := &Disk{config: d.config, seed: d.seed, id: d.id, issued: d.issued, crashes: d.crashes, ordersAppends: d.ordersAppends}
 	for _, e := range d.entries {
 		c.entries = append(c.entries, name(e))
 	}

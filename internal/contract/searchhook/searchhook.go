@@ -53,6 +53,8 @@ type Disk interface {
 	SetLoss(Loss)
 	// Spare keeps all later crashes from losing some changes, to find out which loss a failure needs.
 	Spare(Spared)
+	// OrderAppends has later crashes leave a prefix of a file's unsynced appends: torn perhaps, but without holes.
+	OrderAppends()
 }
 
 // Spared is a class of unsynced changes.

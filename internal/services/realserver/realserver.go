@@ -63,6 +63,9 @@ type Supervisor interface {
 	// Rebuild cuts a server's power, restores the disk that the setup left, and boots it unless a fault keeps it down. It must be
 	// called outside any handler, as from World.At.
 	Rebuild(server sim.NodeID)
+	// OrderAppends keeps crashes from leaving holes in what a server has appended to a file, as ext4 does with data=ordered. A log
+	// without checksums needs that. It must be called in a handler of a proxy.
+	OrderAppends(server sim.NodeID)
 	// RunOn calls f in a handler of a proxy, as soon as possible. It may be called from anywhere.
 	RunOn(proxy sim.NodeID, f func())
 }

@@ -35,6 +35,9 @@ func startCluster(config *Config, name string, r *realserver.Run) *service.Insta
 }
 
 func (c *cluster) bootProxy() {
+	for _, server := range c.servers {
+		c.run.OrderAppends(server) // Redis would load a value with a hole, and serve it
+	}
 	c.proxy.Listen(c.config.Port, func(client *realserver.Conn) { c.openSession(client, c.primary) })
 	hasLoadedData := func(value) bool { return true } // until then, the reply is an error
 	c.pollNode(c.primary, []string{"DBSIZE"}, hasLoadedData, func() {

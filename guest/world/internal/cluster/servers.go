@@ -215,6 +215,8 @@ func (s supervisor) Rebuild(server sim.NodeID) {
 	}
 }
 
+func (s supervisor) OrderAppends(server sim.NodeID) { s.run.Disk(server).Control().OrderAppends() }
+
 func (s supervisor) RunOn(proxy sim.NodeID, f func()) {
 	world := s.run.World
 	world.At(world.Now(), func() { runOnNode(world, proxy, func(sim.Env) { f() }) })
