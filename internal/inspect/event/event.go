@@ -32,6 +32,7 @@ type Data struct {
 	Fault   *Fault         `json:"fault,omitempty"` // set for every step of sim.KindFault
 	Switch  *Switch        `json:"switch,omitempty"`
 	Request *ObjectRequest `json:"request,omitempty"`
+	Proxy   *Proxy         `json:"proxy,omitempty"`
 }
 
 // Start is the start of a real program.
@@ -95,4 +96,16 @@ type ObjectRequest struct {
 	Object  string     `json:"object"` // equal for a request and its retry
 	Client  sim.NodeID `json:"client"`
 	Faulted bool       `json:"faulted,omitempty"` // a fault has changed its effect or its response
+}
+
+// Proxy is a fact of the proxy in front of a service's real servers. One group of its fields is set.
+type Proxy struct {
+	Servers []sim.NodeID `json:"servers,omitempty"` // the proxy has started, in front of these
+
+	Client sim.NodeID `json:"client,omitempty"` // a fault has struck this node's latest commit
+	Effect string     `json:"effect,omitempty"` // a clause, for people
+
+	Failover bool `json:"failover,omitempty"` // a server's role has changed, as the step's text says
+
+	Row []string `json:"row,omitempty"` // a check has seen these values in the store
 }

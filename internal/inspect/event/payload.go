@@ -22,6 +22,7 @@ type (
 		Access() (client sim.NodeID, object string, faulted bool)
 		Describe(client string) string
 	}
+	proxyFact      interface{ ProxyEvent() Proxy }
 	triggeredFault interface {
 		Triggered() (nemesis.Fault, string)
 	}
@@ -47,6 +48,8 @@ func FromPayload(s *sim.Step, h *trace.Header) Data {
 		return Data{Died: &fact}
 	case preemptplan.Preempted:
 		return Data{Switch: &Switch{fact.Switch}}
+	case proxyFact:
+		return Data{Proxy: new(fact.ProxyEvent())}
 	case servedFact:
 		client, object, faulted := fact.Access()
 		return Data{Request: &ObjectRequest{fact.Describe(h.Name(client)), object, client, faulted}}

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -34,9 +35,10 @@ type Disrupted struct {
 	Effect                  string // a clause
 }
 
-func (d Disrupted) String() string {
-	return fmt.Sprintf("connection %d, transaction %d: %s", d.Connection, d.Transaction, d.Effect)
-}
+func (d Disrupted) String() string { return d.Effect }
+
+// ProxyEvent returns the form that a trace stores.
+func (d Disrupted) ProxyEvent() event.Proxy { return event.Proxy{Client: d.Client, Effect: d.Effect} }
 
 // disruption is what a fault is doing to a session's commit. The zero value is nothing.
 type disruption struct {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -29,6 +30,9 @@ type Promoted struct{ Server sim.NodeID }
 
 func (f Fenced) String() string   { return fmt.Sprintf("the primary %v is fenced", f.Server) }
 func (p Promoted) String() string { return fmt.Sprintf("the standby %v is promoted", p.Server) }
+
+func (Fenced) ProxyEvent() event.Proxy   { return event.Proxy{Failover: true} }
+func (Promoted) ProxyEvent() event.Proxy { return event.Proxy{Failover: true} }
 
 func (c *cluster) findSuccessor(server sim.NodeID) (index int) {
 	return (slices.Index(c.servers, server) + 1) % len(c.servers)

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/harness"
@@ -24,9 +23,10 @@ type Statement struct {
 	Wrote bool
 }
 
+// String omits the numbers, since views show those of package wire, which counts all connections of a run.
 func (s Statement) String() string {
 	outcome := cmp.Or(s.Tag, s.Error.Message, "no answer")
-	return fmt.Sprintf("connection %d, transaction %d: %s: %s", s.Connection, s.Transaction, strings.Join(strings.Fields(s.SQL), " "), outcome)
+	return strings.Join(strings.Fields(s.SQL), " ") + " → " + outcome
 }
 
 func (s *session) reportStatement(statement Statement) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/tcp"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -13,7 +14,8 @@ import (
 //
 // All connections have keep-alive probes, so the proxy notices a crashed peer, and a server does not keep that peer's locks for ever.
 type Proxy struct {
-	Env sim.Env // nil until the node starts
+	Env     sim.Env      // nil until the node starts
+	Servers []sim.NodeID // of its service; the run sets them before the node starts
 
 	boot      func()
 	stack     *tcp.Stack
@@ -40,8 +42,15 @@ func NewProxy(boot func()) *Proxy { return &Proxy{boot: boot, callbacks: map[uin
 func (p *Proxy) Start(env sim.Env) {
 	p.Env = env
 	p.stack = tcp.New(&sim.Proc{Env: env})
+	env.Emit(Proxying{p.Servers})
 	p.boot()
 }
+
+// Proxying is the fact by which the views of a trace tell a service's own traffic and files from the application's.
+type Proxying struct{ Servers []sim.NodeID }
+
+// ProxyEvent returns the form that a trace stores.
+func (p Proxying) ProxyEvent() event.Proxy { return event.Proxy{Servers: p.Servers} }
 
 // Receive implements sim.Node.
 func (p *Proxy) Receive(_ sim.Env, from sim.NodeID, msg sim.Message) {

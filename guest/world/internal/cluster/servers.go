@@ -165,7 +165,8 @@ func (r *Run) startService(s *Service, run *service.Run) *service.Instance {
 	if s.Deployment == nil {
 		return s.Start(run)
 	}
-	instance := s.Deployment.Start(&realserver.Run{Run: run, Supervisor: supervisor{r, s}, Groups: collect.Map(s.Groups, (*Group).IDs)})
+	groups := collect.Map(s.Groups, (*Group).IDs)
+	instance := s.Deployment.Start(&realserver.Run{Run: run, Supervisor: supervisor{r, s}, Groups: groups})
 	newProxy := instance.Node
 	booted := map[sim.NodeID]bool{}
 	instance.Node = func(id sim.NodeID) sim.Node {
@@ -174,7 +175,11 @@ func (r *Run) startService(s *Service, run *service.Run) *service.Instance {
 			return realserver.NewProxy(func() {})
 		}
 		booted[id] = true
-		return newProxy(id)
+		node := newProxy(id)
+		if proxy, ok := node.(*realserver.Proxy); ok {
+			proxy.Servers = slices.Concat(groups...)
+		}
+		return node
 	}
 	return instance
 }
