@@ -29,17 +29,19 @@ type pageConnection struct {
 }
 
 type pageMessage struct {
-	Text       string        `json:"text"`
-	Kind       wire.Kind     `json:"kind"`
-	Protocol   wire.Protocol `json:"protocol"`
-	Bytes      int           `json:"bytes"`
-	Connection int           `json:"connection,omitempty"` // from 1
-	Request    int           `json:"request,omitempty"`    // likewise
-	SentAt     clock.Time    `json:"sent"`
-	SentStep   uint64        `json:"sentStep"`
-	Step       uint64        `json:"step"`
-	Lost       bool          `json:"lost,omitempty"`
-	Packets    []uint64      `json:"packets,omitempty"` // left out if Step is the only one
+	Text        string        `json:"text"`
+	Kind        wire.Kind     `json:"kind"`
+	Protocol    wire.Protocol `json:"protocol"`
+	Bytes       int           `json:"bytes"`
+	Connection  int           `json:"connection,omitempty"` // from 1
+	Request     int           `json:"request,omitempty"`    // likewise
+	Transaction int           `json:"transaction,omitempty"`
+	Internal    bool          `json:"internal,omitempty"`
+	SentAt      clock.Time    `json:"sent"`
+	SentStep    uint64        `json:"sentStep"`
+	Step        uint64        `json:"step"`
+	Lost        bool          `json:"lost,omitempty"`
+	Packets     []uint64      `json:"packets,omitempty"` // left out if Step is the only one
 }
 
 // encodeTraffic returns the messages of a run as compressed JSON, or nil if it has no packets.
@@ -59,6 +61,7 @@ func encodeTraffic(t *trace.Reader) ([]byte, error) {
 	for _, m := range traffic.Messages {
 		out := pageMessage{
 			Text: m.Text, Kind: m.Kind, Protocol: m.Protocol, Bytes: m.Bytes, SentAt: m.SentAt, SentStep: m.SentStep, Step: m.Step, Lost: !m.Arrived,
+			Transaction: m.Transaction(), Internal: traffic.IsInternal(m),
 		}
 		if m.Connection != nil {
 			out.Connection = m.Connection.ID
@@ -128,7 +131,7 @@ func (s *story) translatePacket(step *trace.Step) (transportOnly bool) {
 	var chosen *wire.Message
 	for _, m := range s.traffic.EndingAt(step.N) {
 		// A close often shares its packet with the last message, and says less.
-		if m.Arrived == (step.Kind == sim.KindDeliver) && (chosen == nil || m.Kind != wire.Close) {
+		if !s.traffic.IsInternal(m) && m.Arrived == (step.Kind == sim.KindDeliver) && (chosen == nil || m.Kind != wire.Close) {
 			chosen = m
 		}
 	}

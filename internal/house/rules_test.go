@@ -128,7 +128,7 @@ var moduleUsers = map[packageSet]packageSet{
 	"github.com/spf13/pflag":                     frontEnds + "-simtest/... harness/measure scenarios/*/studies scenarios/internal/measured",
 	"github.com/schollz/progressbar/v3":          "cli/...",
 	"github.com/nats-io/...":                     "campaign/...",
-	"github.com/jackc/pgx/...":                   "campaign/... internal/services/postgres/... internal/inspect/wire/...",
+	"github.com/jackc/pgx/...":                   "campaign/... internal/services/postgres/...",
 	"github.com/ncruces/go-sqlite3/...":          "campaign/...",
 	"github.com/VictoriaMetrics/metrics":         "campaign/...",
 }

@@ -30,13 +30,15 @@ class Traffic {
 			m.packets = (m.packets ?? [m.step]).map(n => n - first).filter(loaded);
 			m.step -= first;
 			m.sentStep -= first;
+			m.place = `conn ${m.connection}${m.transaction ? ` txn ${m.transaction}` : ""}`;
 			m.connection = connections[m.connection - 1];
 			m.request = messages[m.request - 1];
 			if (m.request && m.kind === "response") m.request.response = m;
 		}
-		this.messages = messages.filter(m => loaded(m.step));
-		for (const m of this.messages) {
-			add(this.ending, m.step, m);
+		// A service's internal messages, such as a proxy's copies, show only on the cards of their segments.
+		this.messages = messages.filter(m => loaded(m.step) && !m.internal);
+		for (const m of messages.filter(m => loaded(m.step))) {
+			if (!m.internal) add(this.ending, m.step, m);
 			for (const i of m.packets) add(this.carried, i, m);
 		}
 	}
@@ -77,7 +79,7 @@ export function messageCards(view, i) {
 		say("arrived", m.lost ? "never" : m.step < run.indexed ? `${span(at[m.step] - m.sent)} later` : "…");
 		if (m.request) say(m.kind === "response" ? "answers" : "part of", link(m.request.step, m.request.text));
 		if (m.kind === "request") say("response", m.response ? link(m.response.step, describe(m.response)) : "none");
-		if (m.connection) say("connection", shown(`${m.connection.client} → ${m.connection.server}, ${m.connection.state} at the end of the run`, 200));
+		if (m.connection) say("connection", shown(`${m.connection.client} → ${m.connection.server}, ${m.connection.state} at the end of the run (${m.place})`, 200));
 		const packets = m.packets.slice(0, mostPackets).flatMap((j, n) => [n > 0 ? ", " : "", link(j, `step ${grouped(j + run.first)}${kind[j] === drop ? " (dropped)" : ""}`)]);
 		say("packets", ...packets, m.packets.length > mostPackets ? `, and ${m.packets.length - mostPackets} more` : "");
 		return el("div", {class: "message"}, el("h3", {}, shown(describe(m), 200)), facts);

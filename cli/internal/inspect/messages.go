@@ -17,22 +17,23 @@ import (
 )
 
 type messageJSON struct {
-	ID         int             `json:"id"`
-	Kind       wire.Kind       `json:"kind"`
-	Protocol   wire.Protocol   `json:"protocol"`
-	Text       string          `json:"text"`
-	From       string          `json:"from"`
-	To         string          `json:"to"`
-	Port       uint16          `json:"port"`
-	Bytes      int             `json:"bytes"`
-	Request    int             `json:"request,omitempty"`
-	SentAt     clock.Time      `json:"sent_ns"`
-	SentStep   uint64          `json:"sent_step"`
-	Arrived    bool            `json:"arrived"`
-	At         clock.Time      `json:"at_ns"`
-	Step       uint64          `json:"step"`
-	Packets    []uint64        `json:"packet_steps"`
-	Connection *connectionJSON `json:"connection,omitempty"`
+	ID          int             `json:"id"`
+	Kind        wire.Kind       `json:"kind"`
+	Protocol    wire.Protocol   `json:"protocol"`
+	Text        string          `json:"text"`
+	From        string          `json:"from"`
+	To          string          `json:"to"`
+	Port        uint16          `json:"port"`
+	Bytes       int             `json:"bytes"`
+	Request     int             `json:"request,omitempty"`
+	Transaction int             `json:"transaction,omitempty"`
+	SentAt      clock.Time      `json:"sent_ns"`
+	SentStep    uint64          `json:"sent_step"`
+	Arrived     bool            `json:"arrived"`
+	At          clock.Time      `json:"at_ns"`
+	Step        uint64          `json:"step"`
+	Packets     []uint64        `json:"packet_steps"`
+	Connection  *connectionJSON `json:"connection,omitempty"`
 }
 
 type connectionJSON struct {
@@ -43,6 +44,7 @@ type connectionJSON struct {
 }
 
 // listMessages prints the messages that were under way between two steps. Unless node is nil, it must be their sender or receiver.
+// A service's internal messages are listed only for one of its servers.
 func listMessages(a *app.App, t *trace.Reader, first, last uint64, node *sim.NodeID, asJSON bool) error {
 	traffic, err := wire.Read(t)
 	if err != nil {
@@ -53,6 +55,9 @@ func listMessages(a *app.App, t *trace.Reader, first, last uint64, node *sim.Nod
 			"recorded by a version that stores packets")
 	}
 	messages := slices.DeleteFunc(traffic.Messages, func(m *wire.Message) bool {
+		if traffic.IsInternal(m) && (node == nil || !traffic.Backends[*node]) {
+			return true
+		}
 		return m.Step < first || m.SentStep > last || node != nil && m.From != *node && m.To != *node
 	})
 	h := t.Header()
@@ -70,6 +75,9 @@ func listMessages(a *app.App, t *trace.Reader, first, last uint64, node *sim.Nod
 		if m.Connection != nil {
 			connection = fmt.Sprint(m.Connection.ID)
 		}
+		if n := m.Transaction(); n > 0 {
+			connection += fmt.Sprintf(" txn %d", n)
+		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Step, m.SentAt, took, h.Name(m.From), h.Name(m.To), connection, m)
 	}
 	if err := table.Flush(); err != nil {
@@ -85,7 +93,7 @@ func printMessagesJSON(a *app.App, h *trace.Header, messages []*wire.Message) er
 	for _, m := range messages {
 		line := messageJSON{
 			ID: m.ID, Kind: m.Kind, Protocol: m.Protocol, Text: m.Text, From: h.Name(m.From), To: h.Name(m.To), Port: m.Port, Bytes: m.Bytes,
-			SentAt: m.SentAt, SentStep: m.SentStep, Arrived: m.Arrived, At: m.At, Step: m.Step, Packets: m.Packets,
+			SentAt: m.SentAt, SentStep: m.SentStep, Arrived: m.Arrived, At: m.At, Step: m.Step, Packets: m.Packets, Transaction: m.Transaction(),
 		}
 		if m.Request != nil {
 			line.Request = m.Request.ID

@@ -118,6 +118,9 @@ func (r *run) proposeMessages() (events []Event) {
 
 // listUnanswered returns the requests that reached a server's current process, and to which it never responded.
 func (r *run) listUnanswered(server sim.NodeID) []*wire.Message {
+	if r.traffic.Proxies[server] || r.traffic.Backends[server] {
+		return nil // proposeCalls tells them
+	}
 	started, answered := uint64(0), map[*wire.Message]bool{}
 	for _, s := range r.steps {
 		if s.Node == server && s.N <= r.end && s.Start != nil {

@@ -124,7 +124,7 @@ func Tell(in Input) (*Story, error) {
 	files := r.proposeFileEvents()
 	events := slices.Concat(r.proposeFaults(focus), r.proposeExits(), r.proposeDeaths(), files, r.proposeLogLines(s.Unusual, files),
 		r.proposeSwitches(), proposeGoroutines(s.Suspects), r.proposeRequests(), r.proposeJump(in.Chance), r.proposeViolation())
-	events = append(events, r.proposeObjectRequests()...)
+	events = slices.Concat(r.proposeCalls(), events, r.proposeObjectRequests())
 	s.Events = selectEvents(append(events, r.proposeCitedSteps(in.Trace)...), s.countFreeLines())
 	if in.Source != "" {
 		s.Commands = r.suggestCommands(in, s.Events)
@@ -183,6 +183,7 @@ func readRun(in Input) (r *run, err error) {
 		return nil, err
 	}
 	r.log = slices.DeleteFunc(r.log, func(e entry) bool { return e.Step > r.end })
+	r.muteServices()
 	r.textLogs = findTextLogs(r.log)
 	r.firstFault = 1 + slices.IndexFunc(r.log, func(e entry) bool { return e.Kind == runlog.Fault })
 	return r, nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/base/wording"
+	"github.com/seedbed-sim/seedbed/internal/contract/dbcall"
 )
 
 // decoder splits the two streams of a connection into messages. Each protocol's decoder stops at the first byte that it does not
@@ -48,7 +49,10 @@ func decode(up, down *stream, port uint16) *decoder {
 	case bytes.HasPrefix(up.data, []byte("*")):
 		d.decodeRESP()
 	case bytes.HasPrefix(up.data, []byte{0}): // the high byte of a size
-		d.decodeKafka(findKafkaDescriber())
+		d.decodeKafka(findCodec[KafkaDescriber]())
+		if d.protocol != Kafka {
+			d.decodePostgres(findCodec[dbcall.PostgresDecoder]())
+		}
 	default:
 		d.decodeHTTP1()
 	}

@@ -14,14 +14,14 @@ type KafkaDescriber interface {
 	DescribeKafka(requestFrame, responseFrame []byte) (request, response string)
 }
 
-// findKafkaDescriber returns nil in a binary without the Kafka service.
-func findKafkaDescriber() KafkaDescriber {
+// findCodec returns the service configuration that implements an interface, or nil in a binary without that service.
+func findCodec[Codec any]() (none Codec) {
 	for _, kind := range service.Kinds() {
-		if describer, ok := kind.NewConfig().(KafkaDescriber); ok {
-			return describer
+		if codec, ok := kind.NewConfig().(Codec); ok {
+			return codec
 		}
 	}
-	return nil
+	return none
 }
 
 // decodeKafka pairs requests and responses by their correlation IDs, since a Produce may get no response.

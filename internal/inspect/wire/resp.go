@@ -3,6 +3,8 @@ package wire
 import (
 	"fmt"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/contract/dbcall"
 )
 
 // respValue is a value of Redis's protocol, RESP2 or RESP3.
@@ -10,23 +12,21 @@ type respValue struct {
 	span
 	kind    byte     // its first byte
 	header  string   // the rest of its first line
-	scalars []string // the first two strings in it
+	scalars []string // the first strings and numbers in it
 }
 
 // decodeRESP pairs commands and replies in order. It decodes nothing if the client does not begin with a command.
 func (d *decoder) decodeRESP() {
 	var pending []*Message
+	var session redisSession
 	for {
 		v, ok := d.up.readRESP()
 		if !ok || v.kind != '*' || len(v.scalars) == 0 {
 			break
 		}
 		d.protocol, d.up.next = RESP, v.end
-		v.scalars[0] = strings.ToUpper(v.scalars[0])
-		if v.scalars[0] == "AUTH" { // its argument is a password
-			v.scalars = v.scalars[:1]
-		}
-		pending = append(pending, d.up.add(v.span, Message{Kind: Request, Protocol: RESP, Text: strings.Join(v.scalars, " ")}))
+		call := session.describeCommand(v.scalars)
+		pending = append(pending, d.up.add(v.span, Message{Kind: Request, Protocol: RESP, Text: call.Text, Call: call}))
 	}
 	subscribed := false
 	for d.protocol == RESP {
@@ -41,8 +41,12 @@ func (d *decoder) decodeRESP() {
 		switch {
 		case v.kind == '>' || subscribed && v.kind == '*':
 			m.Kind, m.Text = Data, strings.TrimSpace("push "+strings.Join(v.scalars, " "))
+			m.Call = &dbcall.Call{Role: dbcall.Read, Text: m.Text, Template: "push", Results: v.scalars}
 		case !subscribed && len(pending) > 0:
 			m.Request, pending = pending[0], pending[1:]
+			m.Call = m.Request.Call
+			recordReply(m.Call, &v)
+			m.Text = m.Call.Outcome
 		}
 		d.down.add(v.span, m)
 	}
@@ -56,7 +60,7 @@ func isSubscription(command string) bool {
 // readRESP parses the next value without consuming it. It counts the elements that are still to come rather than recursing, since
 // the nesting is up to the program.
 func (dir *direction) readRESP() (v respValue, ok bool) {
-	const maxScalar = 2 * maxText
+	const maxScalar = 4 << 10
 	data, length := dir.rest(), int64(0)
 	for missing := int64(1); missing > 0; missing-- {
 		line, n := cutLine(data[min(length, int64(len(data))):])
@@ -69,13 +73,16 @@ func (dir *direction) readRESP() (v respValue, ok bool) {
 		}
 		count, counted := parseLength(line[1:], 10)
 		switch kind := line[0]; {
-		case strings.IndexByte("+-:_#,(", kind) >= 0, line == "$-1", line == "*-1":
+		case kind == '_', line == "$-1", line == "*-1":
+			if length > n { // an element
+				v.addScalar("(nil)")
+			}
+		case strings.IndexByte("+-:#,(", kind) >= 0:
+			v.addScalar(line[1:])
 		case !counted:
 			return v, false
 		case kind == '$' || kind == '!' || kind == '=':
-			if len(v.scalars) < 2 {
-				v.scalars = append(v.scalars, string(data[length:min(length+min(count, maxScalar), int64(len(data)))]))
-			}
+			v.addScalar(string(data[length:min(length+min(count, maxScalar), int64(len(data)))]))
 			length += count + int64(len("\r\n"))
 		case kind == '*' || kind == '~' || kind == '>':
 			missing += count
@@ -89,6 +96,12 @@ func (dir *direction) readRESP() (v respValue, ok bool) {
 	}
 	v.span = span{dir.next, dir.next + length}
 	return v, true
+}
+
+func (v *respValue) addScalar(text string) {
+	if len(v.scalars) < dbcall.MaxValues {
+		v.scalars = append(v.scalars, text)
+	}
 }
 
 // describeReply shows a reply much as redis-cli does.

@@ -1,5 +1,5 @@
-// Package wire reassembles the packets of a recorded run into connections and application messages: HTTP/1, HTTP/2, gRPC, RESP
-// and Kafka, and sizes for all other protocols. It reads traces, and has no part in a run.
+// Package wire reassembles the packets of a recorded run into connections and application messages: HTTP/1, HTTP/2, gRPC, RESP,
+// PostgreSQL and Kafka, and sizes for all other protocols. It reads traces, and has no part in a run.
 //
 // It sees what the simulated network carried. That leaves out a node's traffic to itself, data that never left a send buffer, and
 // packets that were still in flight when the run ended.
@@ -14,6 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/internal/base/wording"
+	"github.com/seedbed-sim/seedbed/internal/contract/dbcall"
 	"github.com/seedbed-sim/seedbed/internal/contract/packet"
 	"github.com/seedbed-sim/seedbed/sim"
 	"github.com/seedbed-sim/seedbed/trace"
@@ -25,6 +26,9 @@ type Traffic struct {
 	Messages    []*Message    // in the order in which they were sent
 	Packets     []*Packet     // in the order of their steps
 
+	// Proxies and Backends are the nodes of services on real servers.
+	Proxies, Backends map[sim.NodeID]bool
+
 	ending map[uint64][]*Message // by Message.Step
 }
 
@@ -33,14 +37,15 @@ type Protocol string
 
 // The protocols that are recognised. TCP stands for all others, and for connections that carried no data.
 const (
-	TCP   Protocol = "tcp"
-	UDP   Protocol = "udp"
-	TLS   Protocol = "tls"
-	HTTP1 Protocol = "http"
-	HTTP2 Protocol = "http2"
-	GRPC  Protocol = "grpc"
-	RESP  Protocol = "resp"
-	Kafka Protocol = "kafka"
+	TCP      Protocol = "tcp"
+	UDP      Protocol = "udp"
+	TLS      Protocol = "tls"
+	HTTP1    Protocol = "http"
+	HTTP2    Protocol = "http2"
+	GRPC     Protocol = "grpc"
+	RESP     Protocol = "resp"
+	Kafka    Protocol = "kafka"
+	Postgres Protocol = "postgres"
 )
 
 // State is how far a connection had come at the end of the run.
@@ -87,10 +92,11 @@ type Message struct {
 	// Text is a short label, such as "PUT /keys/a". It is printable text on one line, whatever the program sent.
 	Text       string
 	From, To   sim.NodeID
-	Port       uint16      // the server's, or a datagram's destination
-	Connection *Connection // nil for UDP
-	Request    *Message    // that it answers or continues, or nil
-	Bytes      int         // on the connection, with its protocol's framing
+	Port       uint16       // the server's, or a datagram's destination
+	Connection *Connection  // nil for UDP
+	Request    *Message     // that it answers or continues, or nil
+	Bytes      int          // on the connection, with its protocol's framing
+	Call       *dbcall.Call // of a database's protocol, or nil; a request and its response share it
 
 	SentAt   clock.Time // when its first byte first left
 	SentStep uint64     // the handler that sent that byte
@@ -137,7 +143,8 @@ func Read(t *trace.Reader) (*Traffic, error) {
 	if err != nil {
 		return nil, err
 	}
-	return assemble(packets, crashes), nil
+	traffic := assemble(packets, crashes)
+	return traffic, traffic.findServices(t)
 }
 
 // assemble takes packets in the order of their steps, and the steps at which each node crashed.
