@@ -36,8 +36,8 @@ func (r *run) proposeCalls() (events []Event) {
 		events = append(events, r.describeTransaction(c, likely)...)
 		events = append(events, r.proposeAcknowledgement(calls, c)...)
 	}
-	isStruck := func(c *call) bool { return c.fault != "" }
-	isExplained := slices.ContainsFunc(subjects, func(c *call) bool { return isStruck(c.transaction.last()) })
+	isStruck := func(c *storeCall) bool { return c.fault != "" }
+	isExplained := slices.ContainsFunc(subjects, func(c *storeCall) bool { return isStruck(c.transaction.last()) })
 	if !isExplained && (len(subjects) == 0 || r.plan.isShrunk()) {
 		for _, c := range takeLast(collect.Filter(calls, isStruck), maxOtherCalls) {
 			events = append(events, r.describeTransaction(c, plausible)...)
@@ -52,18 +52,18 @@ func (r *run) proposeCalls() (events []Event) {
 }
 
 // findSubjectCalls returns one call of each transaction that the violation is about.
-func (r *run) findSubjectCalls(calls []*call) []*call {
+func (r *run) findSubjectCalls(calls []*storeCall) []*storeCall {
 	found := r.findWitnessCalls(calls)
 	if len(found) == 0 {
 		found = r.findMentions(calls)
 	}
 	found = takeOnePerTransaction(found)
 	// A poll may return a row a hundred times. The first reads show who took it, and the last writes how it came to be.
-	templates := map[string][]*call{}
+	templates := map[string][]*storeCall{}
 	for _, c := range found {
 		templates[c.Template] = append(templates[c.Template], c)
 	}
-	found = slices.DeleteFunc(found, func(c *call) bool {
+	found = slices.DeleteFunc(found, func(c *storeCall) bool {
 		like := templates[c.Template]
 		switch {
 		case len(r.header.Ops) > 0, c.transaction.last().fault != "":
@@ -77,21 +77,21 @@ func (r *run) findSubjectCalls(calls []*call) []*call {
 }
 
 // takeOnePerTransaction keeps the first write of each transaction, or else its first call.
-func takeOnePerTransaction(calls []*call) []*call {
-	chosen := map[*transaction]*call{}
+func takeOnePerTransaction(calls []*storeCall) []*storeCall {
+	chosen := map[*transaction]*storeCall{}
 	for _, c := range calls {
 		if other := chosen[c.transaction]; other == nil || other.Role != dbcall.Write && c.Role == dbcall.Write {
 			chosen[c.transaction] = c
 		}
 	}
-	return collect.Filter(calls, func(c *call) bool { return chosen[c.transaction] == c })
+	return collect.Filter(calls, func(c *storeCall) bool { return chosen[c.transaction] == c })
 }
 
 // findWitnessCalls returns the calls during the operations that show the violation: those of the client itself, and those of servers
 // that have a word of the operation.
-func (r *run) findWitnessCalls(calls []*call) []*call {
+func (r *run) findWitnessCalls(calls []*storeCall) []*storeCall {
 	witnesses := collect.Filter(r.listOperations(), func(op operation) bool { return slices.Contains(r.header.Ops, op.invoke.N) })
-	return collect.Filter(calls, func(c *call) bool {
+	return collect.Filter(calls, func(c *storeCall) bool {
 		return c.Role != dbcall.Begin && slices.ContainsFunc(witnesses, func(op operation) bool {
 			m := c.request
 			if m.SentStep < op.invoke.Cause || op.end != nil && m.SentStep >= op.end.Cause {
@@ -110,7 +110,7 @@ var (
 
 // findMentions returns the calls that have the value which the violation is about. That is the first which any call has, among the
 // values of the rows that it cites, the strings that it quotes, and their words. A program's own message has no other structure.
-func (r *run) findMentions(calls []*call) []*call {
+func (r *run) findMentions(calls []*storeCall) []*storeCall {
 	headline, _, _ := strings.Cut(r.header.Detail, "\n")
 	var values []string
 	for _, cited := range event.DecodeCitations(r.header.Detail) {
@@ -124,9 +124,9 @@ func (r *run) findMentions(calls []*call) []*call {
 	}
 	values = append(values, valueWord.FindAllString(strings.Join(values, " "), -1)...)
 	for _, value := range values {
-		found := collect.Filter(calls, func(c *call) bool { return c.mentions(value) })
+		found := collect.Filter(calls, func(c *storeCall) bool { return c.mentions(value) })
 		if _, err := strconv.Atoi(value); err == nil { // a number also occurs as an amount, a limit, or the ID of something else
-			found = preferCalls(found, func(c *call) bool {
+			found = preferCalls(found, func(c *storeCall) bool {
 				return slices.ContainsFunc(c.Objects, func(name string) bool { return containsWord(r.header.Detail, name) })
 			})
 		}
@@ -138,7 +138,7 @@ func (r *run) findMentions(calls []*call) []*call {
 }
 
 // preferCalls returns the calls that satisfy a condition, or all if none does.
-func preferCalls(calls []*call, satisfies func(*call) bool) []*call {
+func preferCalls(calls []*storeCall, satisfies func(*storeCall) bool) []*storeCall {
 	if preferred := collect.Filter(calls, satisfies); len(preferred) > 0 {
 		return preferred
 	}
@@ -147,7 +147,7 @@ func preferCalls(calls []*call, satisfies func(*call) bool) []*call {
 
 var timestampValue = regexp.MustCompile(`^\W{0,2}\d{4}-\d\d-\d\d[ T]\d\d:`)
 
-func (c *call) mentions(value string) bool {
+func (c *storeCall) mentions(value string) bool {
 	has := func(text string) bool {
 		return text == value || containsWord(text, value) && !timestampValue.MatchString(text)
 	}
@@ -172,7 +172,7 @@ func containsWord(text, word string) bool {
 
 // proposeOvertaking tells a read that saw a later write to a table while a transaction's own write to it was uncommitted, and that
 // reader's next attempts. This is how a cursor passes a row.
-func (r *run) proposeOvertaking(calls []*call, late *transaction) []Event {
+func (r *run) proposeOvertaking(calls []*storeCall, late *transaction) []Event {
 	commit := late.last()
 	if !commit.Commits || commit.Failed || commit.isUnanswered() && commit.fault == "" {
 		return nil
@@ -183,7 +183,7 @@ func (r *run) proposeOvertaking(calls []*call, late *transaction) []Event {
 			continue
 		}
 		events := []Event{r.describeCall(read, likely, "it sees a later write before "+commit.formatPlace()+" is answered")}
-		next := collect.Find(calls, func(c *call) bool {
+		next := collect.Find(calls, func(c *storeCall) bool {
 			return c.Template == read.Template && c.request.From == read.request.From && c.request.Step > commit.answerStep()
 		})
 		if next != nil {
@@ -195,11 +195,11 @@ func (r *run) proposeOvertaking(calls []*call, late *transaction) []Event {
 }
 
 // findOvertakingRead returns nil if there is none. Reads and writes are matched by their values.
-func findOvertakingRead(calls []*call, write *call) *call {
+func findOvertakingRead(calls []*storeCall, write *storeCall) *storeCall {
 	if write.Role != dbcall.Write {
 		return nil
 	}
-	var overtakers []*call
+	var overtakers []*storeCall
 	for _, c := range calls[slices.Index(calls, write)+1:] {
 		switch {
 		case c.request.Step > write.transaction.last().answerStep():
@@ -207,7 +207,7 @@ func findOvertakingRead(calls []*call, write *call) *call {
 		case c.request.Connection == write.request.Connection || !c.sharesObject(write):
 		case c.Role == dbcall.Write:
 			overtakers = append(overtakers, c)
-		case slices.ContainsFunc(overtakers, func(o *call) bool { return c.seesOnly(o, write) }):
+		case slices.ContainsFunc(overtakers, func(o *storeCall) bool { return c.seesOnly(o, write) }):
 			return c
 		}
 	}
@@ -215,8 +215,8 @@ func findOvertakingRead(calls []*call, write *call) *call {
 }
 
 // seesOnly reports whether a read returns a value that only one write has, and none that only the other has.
-func (c *call) seesOnly(seen, missed *call) bool {
-	returnsValueOf := func(write, other *call) bool {
+func (c *storeCall) seesOnly(seen, missed *storeCall) bool {
+	returnsValueOf := func(write, other *storeCall) bool {
 		return slices.ContainsFunc(slices.Concat(write.Arguments, write.Results), func(value string) bool {
 			return slices.Contains(c.Results, value) && !other.mentions(value)
 		})
@@ -225,9 +225,9 @@ func (c *call) seesOnly(seen, missed *call) bool {
 }
 
 // proposeAcknowledgement tells a client's first answer to a change that a server has streamed to it.
-func (r *run) proposeAcknowledgement(calls []*call, change *call) []Event {
+func (r *run) proposeAcknowledgement(calls []*storeCall, change *storeCall) []Event {
 	m := change.request
-	next := collect.Find(calls, func(c *call) bool {
+	next := collect.Find(calls, func(c *storeCall) bool {
 		return c.request.Kind == wire.Data && c.request.Connection == m.Connection && c.request.From == m.To && c.request.SentStep >= m.Step
 	})
 	if m.Kind != wire.Data || next == nil {
@@ -237,8 +237,8 @@ func (r *run) proposeAcknowledgement(calls []*call, change *call) []Event {
 }
 
 // proposeRetry tells the next transaction that repeats the first write of an unanswered one.
-func (r *run) proposeRetry(calls []*call, t *transaction) []Event {
-	write := collect.Find(t.calls, func(c *call) bool { return c.Role == dbcall.Write })
+func (r *run) proposeRetry(calls []*storeCall, t *transaction) []Event {
+	write := collect.Find(t.calls, func(c *storeCall) bool { return c.Role == dbcall.Write })
 	if write == nil || !t.last().isUnanswered() {
 		return nil
 	}
@@ -251,7 +251,7 @@ func (r *run) proposeRetry(calls []*call, t *transaction) []Event {
 }
 
 // proposeBlockedCalls tells the statements that a stuck application still waits for, and the transactions that it has left open.
-func (r *run) proposeBlockedCalls(calls []*call) []Event {
+func (r *run) proposeBlockedCalls(calls []*storeCall) []Event {
 	var waiting, idle []Event
 	for _, c := range calls {
 		m := c.request
@@ -267,16 +267,16 @@ func (r *run) proposeBlockedCalls(calls []*call) []Event {
 }
 
 // proposeLatestCalls tells the last error and the last transactions, preferably those of the node that shows the violation.
-func (r *run) proposeLatestCalls(calls []*call) (events []Event) {
-	calls = preferCalls(calls, func(c *call) bool { return c.request.Connection.Client == r.header.Node })
-	if last := collect.Find(reverse(calls), func(c *call) bool { return c.Failed && c.Role != dbcall.Overhead }); last != nil {
+func (r *run) proposeLatestCalls(calls []*storeCall) (events []Event) {
+	calls = preferCalls(calls, func(c *storeCall) bool { return c.request.Connection.Client == r.header.Node })
+	if last := collect.Find(reverse(calls), func(c *storeCall) bool { return c.Failed && c.Role != dbcall.Overhead }); last != nil {
 		note := ""
-		if n := collect.Count(calls, func(c *call) bool { return c.Failed && c.Template == last.Template }); n > 1 {
+		if n := collect.Count(calls, func(c *storeCall) bool { return c.Failed && c.Template == last.Template }); n > 1 {
 			note = "it has failed " + wording.Plural(n, "time")
 		}
 		events = append(events, r.describeCall(last, plausible, note))
 	}
-	calls = collect.Filter(calls, func(c *call) bool { return c.Role != dbcall.Begin })
+	calls = collect.Filter(calls, func(c *storeCall) bool { return c.Role != dbcall.Begin })
 	for _, c := range takeLast(takeOnePerTransaction(calls), maxOtherCalls) {
 		events = append(events, r.describeTransaction(c, plausible)...)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/inspect/wire"
 )
 
-// call is a program's SQL statement or Redis command, as the program saw it.
-type call struct {
+// storeCall is a program's SQL statement or Redis command, as the program saw it.
+type storeCall struct {
 	*dbcall.Call
 	request     *wire.Message // or what the server has pushed
 	response    *wire.Message // may be nil
@@ -23,30 +23,30 @@ type call struct {
 }
 
 // transaction has at least one call.
-type transaction struct{ calls []*call }
+type transaction struct{ calls []*storeCall }
 
-func (t *transaction) last() *call { return t.calls[len(t.calls)-1] }
+func (t *transaction) last() *storeCall { return t.calls[len(t.calls)-1] }
 
 // answerStep returns the step at which the answer left, or a step beyond all others.
-func (c *call) answerStep() uint64 {
+func (c *storeCall) answerStep() uint64 {
 	if c.response == nil || c.Outcome == "" {
 		return math.MaxUint64
 	}
 	return c.response.SentStep
 }
 
-func (c *call) isUnanswered() bool { return c.request.Kind == wire.Request && c.Outcome == "" }
+func (c *storeCall) isUnanswered() bool { return c.request.Kind == wire.Request && c.Outcome == "" }
 
-func (c *call) sharesObject(other *call) bool {
+func (c *storeCall) sharesObject(other *storeCall) bool {
 	return slices.ContainsFunc(c.Objects, func(name string) bool { return slices.Contains(other.Objects, name) })
 }
 
 // listCalls returns the calls of applications in the order of their arrival. It omits those of clients to a server that is itself under
 // test, since their operations tell the same.
-func (r *run) listCalls() (calls []*call) {
+func (r *run) listCalls() (calls []*storeCall) {
 	type place struct{ connection, transaction int }
 	transactions := map[place]*transaction{}
-	known := map[*dbcall.Call]*call{}
+	known := map[*dbcall.Call]*storeCall{}
 	for _, m := range r.traffic.Messages {
 		switch {
 		case m.Call == nil, m.Call.Role == dbcall.Overhead && !m.Call.Failed, r.traffic.IsInternal(m):
@@ -54,7 +54,7 @@ func (r *run) listCalls() (calls []*call) {
 		case known[m.Call] != nil:
 			known[m.Call].response = m
 		case m.Kind != wire.Response && m.Step <= r.end:
-			c := &call{Call: m.Call, request: m, transaction: &transaction{}}
+			c := &storeCall{Call: m.Call, request: m, transaction: &transaction{}}
 			if c.Transaction > 0 {
 				c.transaction = collect.Entry(transactions, place{m.Connection.ID, c.Transaction})
 			}
@@ -63,7 +63,7 @@ func (r *run) listCalls() (calls []*call) {
 			calls = append(calls, c)
 		}
 	}
-	slices.SortStableFunc(calls, func(a, b *call) int { return cmp.Compare(a.request.Step, b.request.Step) })
+	slices.SortStableFunc(calls, func(a, b *storeCall) int { return cmp.Compare(a.request.Step, b.request.Step) })
 	for i := range r.steps {
 		if s := &r.steps[i]; s.Proxy != nil && s.Proxy.Effect != "" && s.N <= r.end {
 			attachFault(calls, s)
@@ -74,28 +74,28 @@ func (r *run) listCalls() (calls []*call) {
 
 // attachFault finds the commit that a fault has struck: the one whose arrival caused the step, or else the client's latest that never
 // got an answer, or else its latest that was waiting for one.
-func attachFault(calls []*call, s *event.Event) {
-	waiting := collect.Filter(calls, func(c *call) bool {
+func attachFault(calls []*storeCall, s *event.Event) {
+	waiting := collect.Filter(calls, func(c *storeCall) bool {
 		m := c.request
 		return c.Commits && m.Arrived && m.From == s.Proxy.Client && m.To == s.Node && m.Step < s.N && c.answerStep() >= s.Cause && c.fault == ""
 	})
 	if len(waiting) == 0 {
 		return
 	}
-	struck := cmp.Or(collect.Find(waiting, func(c *call) bool { return c.request.Step == s.Cause }),
-		collect.Find(reverse(waiting), (*call).isUnanswered), waiting[len(waiting)-1])
+	struck := cmp.Or(collect.Find(waiting, func(c *storeCall) bool { return c.request.Step == s.Cause }),
+		collect.Find(reverse(waiting), (*storeCall).isUnanswered), waiting[len(waiting)-1])
 	struck.fault = s.Proxy.Effect
 }
 
 // formatPlace uses the numbers of "trace --messages".
-func (c *call) formatPlace() string {
+func (c *storeCall) formatPlace() string {
 	if c.Transaction == 0 {
 		return fmt.Sprintf("conn %d", c.request.Connection.ID)
 	}
 	return fmt.Sprintf("conn %d txn %d", c.request.Connection.ID, c.Transaction)
 }
 
-func (r *run) describeCall(c *call, p priority, note string) Event {
+func (r *run) describeCall(c *storeCall, p priority, note string) Event {
 	m := c.request
 	text := m.String()
 	switch {
@@ -116,7 +116,7 @@ func (r *run) describeCall(c *call, p priority, note string) Event {
 	}
 }
 
-func (c *call) describeOutcome() string {
+func (c *storeCall) describeOutcome() string {
 	const maxRunes = 90
 	if c.response == nil || c.Outcome == "" {
 		return cmp.Or(c.Outcome, "no answer")
@@ -129,10 +129,10 @@ func (c *call) describeOutcome() string {
 }
 
 // describeTransaction tells a call with the rest of its transaction. Of a long one it keeps the ends.
-func (r *run) describeTransaction(focus *call, p priority) []Event {
+func (r *run) describeTransaction(focus *storeCall, p priority) []Event {
 	const maxCalls = 4
 	events := []Event{r.describeCall(focus, p, "")}
-	calls := collect.Filter(focus.transaction.calls, func(c *call) bool { return c.Role != dbcall.Begin })
+	calls := collect.Filter(focus.transaction.calls, func(c *storeCall) bool { return c.Role != dbcall.Begin })
 	for _, c := range takeEnds(calls, maxCalls) {
 		if c != focus {
 			events = append(events, r.describeCall(c, p, ""))

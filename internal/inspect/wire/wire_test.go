@@ -60,12 +60,12 @@ func TestRealClientsAndServers(t *testing.T) {
 			{"OK for " + check, "NotFound: unknown service for " + check, "headers of " + watch, "2 bytes of " + watch, "2 bytes of " + watch},
 		},
 		6379: {
-			{"HELLO 3", "CLIENT maint_notifications", "SET a", "GET a", "GET b", "INCR a", "HELLO 3", "RPUSH list", "LRANGE list"},
+			{"HELLO 3", "CLIENT maint_notifications", "SET a v1", "GET a", "GET b", "INCR a", "HELLO 3", "RPUSH list x y", "LRANGE list 0 -1"},
 			{
 				"map of 7 for HELLO 3", "(error) ERR unknown subcommand 'MAINT_NOTIFICATIONS'. Try CLIENT HELP. for CLIENT maint_notifications",
-				"OK for SET a", `"v1" for GET a`, "(nil) for GET b",
+				"OK for SET a v1", `"v1" for GET a`, "(nil) for GET b",
 				"(error) ERR value is not an integer or out of range for INCR a",
-				"map of 7 for HELLO 3", "(integer) 2 for RPUSH list", "array of 2 for LRANGE list",
+				"map of 7 for HELLO 3", "(integer) 2 for RPUSH list x y", "array of 2: x y for LRANGE list 0 -1",
 			},
 		},
 	}
@@ -166,7 +166,7 @@ func TestUnusualStreams(t *testing.T) {
 		{"garbage after a request", []string{get + "?", "HTTP/1.1 200\r\nContent-Length: -1\r\n\r\n"}, "GET /a, 1 byte to :80 | 36 bytes from :80"},
 		{"control characters", []string{"GET /\x1b[31m\xff\u202e HTTP/1.1\r\n\r\n"}, `GET /\x1b[31m\xff\u202e | `},
 		{"password", []string{"*2\r\n$4\r\nauth\r\n$6\r\nsecret\r\n", "|1\r\n+a\r\n+b\r\n#t\r\n"}, "AUTH | (true) for AUTH"},
-		{"subscription", []string{"*2\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n", "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nx\r\n"}, "SUBSCRIBE c | push message c"},
+		{"subscription", []string{"*2\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n", "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nx\r\n"}, "SUBSCRIBE c | push message c x"},
 	} {
 		traffic := read(t, talk(wiretest.Script(80, c.turns...)))
 		got := strings.Join(phrases(traffic, 80, wiretest.Client), ", ") + " | " + strings.Join(phrases(traffic, 80, wiretest.Server), ", ")

@@ -73,9 +73,8 @@ func decodeDatum(types *pgtype.Map, oid uint32, format int16, raw []byte) datum 
 	return datum{text: `\x` + hex.EncodeToString(raw)}
 }
 
-// convertToText returns nil for a malformed value. pgx trusts its server and may panic, but these bytes can come from any program.
+// convertToText returns nil for a malformed value.
 func convertToText(types *pgtype.Map, t *pgtype.Type, raw []byte) (text []byte) {
-	defer func() { _ = recover() }()
 	if value, err := t.Codec.DecodeValue(types, t.OID, pgproto3.BinaryFormat, raw); err == nil {
 		text, _ = types.Encode(t.OID, pgproto3.TextFormat, value, nil)
 	}
