@@ -77,6 +77,7 @@ func newResolver(w *World) *resolver {
 	r.addRules("", w.Output, nil)
 	r.addGroups()
 	r.serviceErrors = collect.Map(w.Services, r.addService)
+	r.checkPipelineReferences()
 	r.addClientGroup()
 	r.numberServiceNodes()
 	r.addOperators()

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 	_ "github.com/seedbed-sim/seedbed/internal/services/postgres" // registers its kind
 	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 	_ "github.com/seedbed-sim/seedbed/internal/services/redis" // registers its kind
@@ -96,4 +98,20 @@ func (r *resolver) listServerTemplates() (texts []string) {
 		}
 	}
 	return texts
+}
+
+// checkPipelineReferences adds the errors of pipelines that read other services.
+func (r *resolver) checkPipelineReferences() {
+	all := make([]pipeline.Declaration, len(r.Services))
+	for i, s := range r.Services {
+		if kind, known := s.findKind(); known && s.Config == nil {
+			s.Config = kind.NewConfig()
+		}
+		if declarer, ok := s.Config.(pipeline.Declarer); ok {
+			all[i] = declarer.DeclarePipelines(s.Name)
+		}
+	}
+	for i, d := range all {
+		r.serviceErrors[i] = cmp.Or(r.serviceErrors[i], d.CheckReferences(all))
+	}
 }

@@ -125,7 +125,7 @@ func (x *exchange) serveDeleteTopics(in *kmsg.DeleteTopicsRequest) {
 	changes := newTopicChanges(in.TimeoutMillis, false)
 	for _, name := range in.TopicNames {
 		validity := model.None
-		if x.cluster.isInPipeline(name) {
+		if x.cluster.pipelines.ChecksTopic(name) {
 			validity = x.refuseVariant("of " + name + ", which a pipeline checks")
 		}
 		changes.add(model.TopicChange{Action: model.DeleteTopic, Topic: model.Topic{Name: name}}, validity)
@@ -134,15 +134,6 @@ func (x *exchange) serveDeleteTopics(in *kmsg.DeleteTopicsRequest) {
 	x.submitChanges(changes, out, func(i int, code int16) {
 		out.Topics = append(out.Topics, kmsg.DeleteTopicsResponseTopic{Topic: &in.TopicNames[i], ErrorCode: code})
 	})
-}
-
-func (c *config) isInPipeline(topic string) bool {
-	for _, p := range c.Pipelines {
-		if p.From.Topic == topic || p.To != nil && p.To.Topic == topic {
-			return true
-		}
-	}
-	return false
 }
 
 func (x *exchange) serveDescribeCluster(*kmsg.DescribeClusterRequest) {

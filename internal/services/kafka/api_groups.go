@@ -104,9 +104,7 @@ func (x *exchange) serveOffsetCommit(in *kmsg.OffsetCommitRequest) {
 			})
 		}
 	}
-	for _, p := range x.cluster.pipelines {
-		p.checkCommitOrder(x, in, q.Offsets)
-	}
+	x.cluster.checkCommitOrder(x, in, q.Offsets)
 	submit(x, q, func(r *model.ErrorsResponse) {
 		out, results := kmsg.NewPtrOffsetCommitResponse(), r.Errs
 		for _, t := range in.Topics {

@@ -10,6 +10,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/harness"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -21,7 +22,7 @@ type testCluster struct {
 }
 
 // smallConfig has one broker, and the topics a and b with one partition each.
-func smallConfig(pipelines ...pipelineConfig) *config {
+func smallConfig(pipelines ...pipeline.Config) *config {
 	c := defaultConfig()
 	c.Brokers, c.Topics, c.Pipelines = 1, map[string]topicConfig{"a": {}, "b": {}}, pipelines
 	return c

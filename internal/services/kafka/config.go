@@ -1,7 +1,7 @@
-// Package kafka is the service that serves the model of Kafka to real programs: its wire protocol, its faults, and the checks of
-// pipelines. Replication, groups and transactions are not here but in the model, internal/kafka.
+// Package kafka is the service that serves the model of Kafka to real programs: its wire protocol and its faults.
+// Replication, groups and transactions are not here but in the model, internal/kafka.
 //
-// A request passes from connection.go through one of the api files, which translate it for the model. The checks in pipeline.go
+// A request passes from connection.go through one of the api files, which translate it for the model. Pipelines
 // watch the model's ledger of committed batches, not the wire.
 package kafka
 
@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/internal/contract/authority"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 )
 
 func init() {
@@ -37,7 +37,7 @@ type config struct {
 	Fsync              bool                   `yaml:"fsync" doc:"Brokers sync each append. Default: true."`
 	TransactionVersion int                    `yaml:"transaction_version" range:"1..2" doc:"1 is the protocol before KIP-890. Default: 2."`
 	MaxTotalMB         int                    `yaml:"max_total_mb" range:"1..1048576" example:"256" doc:"The MiB that programs may produce. Default: 64."`
-	Pipelines          []pipelineConfig       `yaml:"pipelines" example:"[{from: orders, to: invoices}]" doc:"Guarantees to check."`
+	Pipelines          []pipeline.Config      `yaml:"pipelines" example:"[{from: orders, to: invoices}]" doc:"Guarantees to check."`
 
 	MinISR            int           `yaml:"min_insync_replicas" range:"1..9" example:"1" doc:"For topics that do not set it. Default: a majority."`
 	MinSessionTimeout time.Duration `yaml:"min_session_timeout" example:"6s" doc:"The shortest session of a group member. Default: any."`
@@ -64,24 +64,6 @@ type feedConfig struct {
 	Value string `yaml:"value" example:"'order-{n}'" doc:"A template with {n}, {key}, {other} and {amount}. Default: r{n}."`
 }
 
-const exactlyOnce = "exactly-once"
-
-type pipelineConfig struct {
-	From      endpoint  `yaml:"from" spec:"required" example:"orders" doc:"The records."`
-	To        *endpoint `yaml:"to" example:"invoices" doc:"Their effects."`
-	Group     string    `yaml:"group" example:"billing" doc:"The consumer group whose commits and lag are checked."`
-	Guarantee string    `yaml:"guarantee" choices:"at-least-once exactly-once" doc:"Default: at-least-once."`
-	Ordered   bool      `yaml:"ordered" doc:"Records of one key take effect in their order."`
-	Monotonic bool      `yaml:"monotonic_commits" doc:"No member of the group commits a lower offset after a higher one."`
-}
-
-type endpoint struct {
-	Topic     string         `yaml:"topic" spec:"short" example:"orders" doc:"The committed records of this topic."`
-	Match     *regexp.Regexp `yaml:"match" doc:"Selects records by their value, and captures their ID. Default: the whole value."`
-	Log       *regexp.Regexp `yaml:"log" doc:"In place of a topic: selects lines that programs print, and captures their ID."`
-	Recovered *regexp.Regexp `yaml:"recovered" example:"store recovered" doc:"The line after a starting program has listed its store."`
-}
-
 // deployment is what all runs of a service share.
 type deployment struct {
 	*config
@@ -104,7 +86,7 @@ func (c *config) Open(name string) (*service.Service, error) {
 	d := c.deploy(name)
 	s := &service.Service{
 		Suffers: func(kind string) bool { return !slices.Contains(destructiveFaults, kind) },
-		Words:   model.Words, Evidence: d.stateEvidence(), Review: d.reviewSweep,
+		Words:   model.Words, Evidence: d.stateEvidence(), Review: pipeline.ReviewSweep(name, c.Pipelines),
 		// By default, clients wait 45 s for a lost member, and up to a minute for a rebalance.
 		FaultTime: time.Minute, Recovery: 3 * time.Minute,
 		Start: func(r *service.Run) *service.Instance { return d.startCluster(r).instance() },
@@ -152,10 +134,7 @@ func (c *config) validate() error {
 	for _, name := range c.topicNames() {
 		errs = append(errs, c.validateTopic("topics."+name, c.buildTopic(name)), c.Topics[name].Feed.validate("topics."+name+".feed"))
 	}
-	for i, p := range c.Pipelines {
-		at := fmt.Sprintf("pipelines[%d]", i)
-		errs = append(errs, p.From.validate(at+".from"), p.To.validate(at+".to"), c.validatePipeline(at, p))
-	}
+	errs = append(errs, pipeline.Validate(c.Pipelines))
 	return cmp.Or(errs...)
 }
 
@@ -169,80 +148,4 @@ func (c *config) validateTopic(at string, t model.Topic) error {
 		return service.Errorf(at, "a topic's name has letters, digits, dots, hyphens and underscores, and is not that of an internal topic")
 	}
 	return nil
-}
-
-func (c *config) validatePipeline(at string, p pipelineConfig) error {
-	switch {
-	case p.To == nil && (p.Group == "" || p.Guarantee != "" || p.Ordered):
-		return service.Errorf(at+".to", `missing; for example: to: invoices, or to: {log: 'stored (\S+)'}`)
-	case p.Monotonic && p.Group == "":
-		return service.Errorf(at+".group", "monotonic_commits needs a group; for example: group: billing")
-	case p.From.Recovered != nil:
-		return service.Errorf(at+".from.recovered", "only a store of effects is listed; move it to the field to")
-	case p.From.Log != nil && p.Group != "":
-		return service.Errorf(at+".group", "a group consumes a topic, but from is a log; remove the group")
-	case p.From.Log != nil && p.Ordered && p.From.Log.SubexpIndex(keyGroup) < 0:
-		return service.Errorf(at+".from.log", `ordered needs the key of each line; for example: log: 'sent (\S+) for (?P<key>\S+)'`)
-	case p.To == nil:
-	case c.Topics[p.From.Topic].Compact:
-		return service.Errorf(at+".from", "%s is compacted, so a consumer need not see each record; check only the lag of a group", p.From.Topic)
-	case p.From.String() == p.To.String():
-		return service.Errorf(at+".to", "each record would be its own effect; name another topic, or tell them apart with match")
-	case p.Guarantee == exactlyOnce && p.To.Log != nil && p.To.Recovered == nil:
-		return service.Errorf(at+".to", "a crash can fall between an effect and its line, so exactly-once needs the program to list "+
-			"its store when it starts; for example: recovered: store recovered")
-	}
-	return nil
-}
-
-func (e *endpoint) validate(at string) error {
-	switch {
-	case e == nil:
-	case (e.Topic == "") == (e.Log == nil):
-		return service.Errorf(at, `needs exactly one of topic and log; for example: {log: 'stored (\S+)'}`)
-	case e.Log != nil && e.Match != nil:
-		return service.Errorf(at+".match", "selects records of a topic; with log, remove it")
-	case e.Log == nil && e.Recovered != nil:
-		return service.Errorf(at+".recovered", "ends a listing in a log; with topic, remove it")
-	case e.pattern() != nil && e.idGroup() > e.pattern().NumSubexp():
-		return service.Errorf(at, `%s needs a group around the record's ID; for example: 'stored (\S+)'`, e.pattern())
-	}
-	return nil
-}
-
-const keyGroup = "key"
-
-func (e *endpoint) pattern() *regexp.Regexp { return cmp.Or(e.Log, e.Match) }
-
-// idGroup is the first group that does not capture the key.
-func (e *endpoint) idGroup() int {
-	if e.pattern().SubexpIndex(keyGroup) == 1 {
-		return 2
-	}
-	return 1
-}
-
-// identify returns the ID in a value or a line, and its key if the pattern captures one.
-func (e *endpoint) identify(text string) (id, key string, ok bool) {
-	if e.pattern() == nil {
-		return text, "", true
-	}
-	groups := e.pattern().FindStringSubmatch(text)
-	if groups == nil {
-		return "", "", false
-	}
-	if i := e.pattern().SubexpIndex(keyGroup); i > 0 {
-		key = groups[i]
-	}
-	return groups[e.idGroup()], key, true
-}
-
-func (e *endpoint) String() string {
-	switch {
-	case e.Log != nil:
-		return fmt.Sprintf("the lines '%s'", e.Log)
-	case e.Match != nil:
-		return fmt.Sprintf("%s ('%s')", e.Topic, e.Match)
-	}
-	return e.Topic
 }

@@ -26,7 +26,7 @@ func TestOnlyCheckedRecordsAreEvidence(t *testing.T) {
 }
 
 func TestEffectsWithoutARecordAreCounted(t *testing.T) {
-	stray := smallConfig(atLeastOnce).deploy("kafka").strayEffects(0)
+	const stray = "effects without a record in kafka.pipelines[0]"
 	assert.EqualValues(t, 1, runPipeline(t, atLeastOnce, "a x; b x y").Contents.Get(stray))
 	assert.Zero(t, runPipeline(t, atLeastOnce, "b x; a x").Contents.Get(stray))
 }

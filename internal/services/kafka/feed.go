@@ -13,11 +13,12 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/service"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // feedTail is how long a feed goes on after the fault phase, so that even a run in which Kafka was never available has records.
-const feedTail = 4 * time.Second
+const feedTail = pipeline.SettleTime - time.Second
 
 var (
 	feedPlaceholders = []string{"{n}", "{key}", "{other}", "{amount}"}

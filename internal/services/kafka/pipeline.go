@@ -1,197 +1,58 @@
 package kafka
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
-	"slices"
 
-	"github.com/seedbed-sim/seedbed/clock"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
-	"github.com/seedbed-sim/seedbed/sim"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 )
 
-// pipeline matches records with their effects by ID. pipeline_checks.go has its properties.
-type pipeline struct {
-	pipelineConfig
-	properties
-	cluster     *cluster
-	index       int
-	countRecord func()
+// PipelineLine is pipeline.Line under the name that the hashes of saved runs have.
+type PipelineLine pipeline.Line
 
-	items     map[string]*item
-	order     []*item                        // by their first appearance
-	records   []*occurrence                  // likewise
-	unread    []*occurrence                  // the records that the group has not committed yet
-	committed map[model.TopicPartition]int64 // the group's highest offsets
-	requested map[commitStream]hop           // the latest OffsetCommit, with Monotonic
-	listings  map[sim.NodeID][]*occurrence   // of the programs that have started, and not yet printed To.Recovered
+func (l PipelineLine) String() string { return l.Line }
+
+// DeclarePipelines implements pipeline.Declarer.
+func (c *config) DeclarePipelines(name string) pipeline.Declaration {
+	compacted := collect.Filter(c.topicNames(), func(topic string) bool { return c.Topics[topic].Compact })
+	return pipeline.Declaration{Service: name, Medium: pipeline.Topics, Pipelines: c.Pipelines, Compacted: compacted}
 }
 
-// item is all that has happened under one ID.
-type item struct {
-	id               string
-	records, effects []*occurrence
-	aborted          []*occurrence // records
-	undone           []*occurrence // effects that were aborted, or that a store has lost
+// commitStream identifies commits whose order only the client determines. A request on an abandoned connection may arrive late,
+// and a new generation resumes at the last commit that succeeded.
+type commitStream struct {
+	connection *connection
+	group      string
+	member     string
+	generation int32
+	partition  model.TopicPartition
 }
 
-// lane is a sequence whose order is defined: a partition, or a node's output.
-type lane struct {
-	partition model.TopicPartition
-	node      sim.NodeID
-}
-
-// occurrence is a record or an effect.
-type occurrence struct {
-	*item
-	lane
-	position  int64 // the offset of a record, or the step of a line
-	key, text string
-	batch     *model.Batch // nil for a line
-	step      uint64       // at which it was committed, aborted or printed
-	at        clock.Time
-	undoneAt  uint64 // the step at which it was aborted or found missing, or 0
-	// unexcused is set if the record had no excuse when its offset was committed or, for an effect, when that appeared. A later
-	// deletion cannot explain what went wrong then.
-	unexcused bool
-}
-
-func (o *occurrence) String() string {
-	if o.batch == nil {
-		return quote(o.id)
-	}
-	return fmt.Sprintf("%s (%v@%d)", quote(o.id), o.partition, o.position)
-}
-
-func (c *cluster) startPipeline(index int) *pipeline {
-	p := &pipeline{
-		pipelineConfig: c.Pipelines[index], cluster: c, index: index, countRecord: c.run.Situation(c.pipelineHasRecords(index)),
-		items: map[string]*item{}, committed: map[model.TopicPartition]int64{}, listings: map[sim.NodeID][]*occurrence{},
-	}
-	p.registerProperties()
-	return p
-}
-
-// identify completes an occurrence, or returns nil if it does not belong to the endpoint.
-func (p *pipeline) identify(e *endpoint, o occurrence) *occurrence {
-	if e == nil || e.Topic != o.partition.Topic {
-		return nil
-	}
-	id, key, ok := e.identify(o.text)
-	if !ok {
-		return nil
-	}
-	if p.items[id] == nil {
-		p.items[id] = &item{id: id}
-		p.order = append(p.order, p.items[id])
-	}
-	world := p.cluster.run.World
-	o.item, o.key, o.step, o.at = p.items[id], cmp.Or(key, o.key), world.Steps(), world.Now()
-	return &o
-}
-
-func (p *pipeline) addBatch(at model.TopicPartition, b *model.Batch, aborted bool) {
-	for _, r := range b.Records {
-		seen := occurrence{lane: lane{partition: at}, position: b.Offset + int64(r.Delta), key: string(r.Key), text: string(r.Value), batch: b}
-		if o := p.identify(&p.From, seen); o != nil && aborted {
-			o.undoneAt, o.aborted = o.step, append(o.aborted, o)
-		} else if o != nil {
-			p.addRecord(o)
-		}
-		if o := p.identify(p.To, seen); o != nil && aborted {
-			o.undoneAt, o.undone = o.step, append(o.undone, o)
-		} else if o != nil {
-			p.addEffect(o)
-		}
-	}
-}
-
-func (p *pipeline) addRecord(o *occurrence) {
-	p.countRecord()
-	o.records, p.records, p.unread = append(o.records, o), append(p.records, o), append(p.unread, o)
-}
-
-func (p *pipeline) addEffect(o *occurrence) {
-	o.unexcused = p.Ordered && len(o.records) > 0 && !slices.ContainsFunc(o.records, p.isExcused)
-	o.effects = append(o.effects, o)
-	p.checkOnce(o.item)
-}
-
-func matches(pattern *regexp.Regexp, line string) bool {
-	return pattern != nil && pattern.MatchString(line)
-}
-
-func (p *pipeline) readsLine(line string) bool {
-	return matches(p.From.Log, line) || p.To != nil && (matches(p.To.Log, line) || matches(p.To.Recovered, line))
-}
-
-func (p *pipeline) addLine(node sim.NodeID, line string) {
-	seen := occurrence{lane: lane{node: node}, position: int64(p.cluster.run.World.Steps()), text: line}
-	if o := p.identify(&p.From, seen); o != nil && len(o.records) == 0 { // a program may print it again when it restarts
-		p.addRecord(o)
-	}
-	listed, listing := p.listings[node]
-	switch o := p.identify(p.To, seen); {
-	case o != nil && listing:
-		p.listings[node] = append(listed, o)
-	case o != nil:
-		p.addEffect(o)
-	case listing && matches(p.To.Recovered, line):
-		delete(p.listings, node)
-		p.reconcileStore(node, listed)
-	}
-}
-
-func (p *pipeline) beginListing(node sim.NodeID) {
-	if p.To != nil && p.To.Recovered != nil {
-		p.listings[node] = nil
-	}
-}
-
-// reconcileStore replaces a node's effects by those that its store has listed. A crash may have kept an effect from being printed, or
-// undone one that was.
-func (p *pipeline) reconcileStore(node sim.NodeID, listed []*occurrence) {
-	unmatched := map[*item]int{}
-	for _, o := range listed {
-		unmatched[o.item]++
-	}
-	for _, it := range p.order {
-		before := len(it.effects)
-		it.effects = slices.DeleteFunc(it.effects, func(o *occurrence) bool {
-			if o.node != node {
-				return false
+func (c *cluster) checkCommitOrder(x *exchange, in *kmsg.OffsetCommitRequest, offsets []model.GroupOffset) {
+	for _, o := range offsets {
+		key := commitStream{x.connection, in.Group, in.MemberID, in.Generation, o.Partition}
+		previous, hasPrevious := c.requested[key]
+		for _, monotonic := range c.pipelines.ListMonotonic(in.Group, o.Partition.Topic) {
+			latest := c.trails.stamp(x, hop{end: o.Offset})
+			if hasPrevious {
+				monotonic.Check(previous.end <= latest.end, func() string { return c.describeRewind(key, previous, latest) })
 			}
-			if unmatched[it]--; unmatched[it] < 0 {
-				o.undoneAt, it.undone = p.cluster.run.World.Steps(), append(it.undone, o)
-			}
-			return unmatched[it] < 0
-		})
-		if len(it.effects) < before && len(it.records) > 0 && p.isCommitted(it.records[0]) {
-			p.checkDurable(it.records[0])
-		}
-	}
-	for _, o := range listed {
-		if unmatched[o.item]--; unmatched[o.item] >= 0 {
-			p.addEffect(o)
+			c.requested[key] = latest
 		}
 	}
 }
 
-func (p *pipeline) commitOffset(group string, o model.GroupOffset) {
-	if group != p.Group || o.Partition.Topic != p.From.Topic {
-		return
+func (c *cluster) describeRewind(key commitStream, previous, latest hop) string {
+	name := c.run.Name
+	text := fmt.Sprintf("%s commits %v@%d after offset %d, in generation %d of the group %s",
+		name(latest.client), key.partition, latest.end, previous.end, key.generation, key.group)
+	for _, h := range []hop{previous, latest} {
+		request := fmt.Sprintf("%s sends OffsetCommit (%v@%d) to %s%s", name(h.client), key.partition, h.end, name(h.broker), h.describeDisruption())
+		text += event.Citation{Step: h.step, Text: request}.Encode()
 	}
-	p.committed[o.Partition] = max(p.committed[o.Partition], o.Offset)
-	p.unread = slices.DeleteFunc(p.unread, func(record *occurrence) bool {
-		if p.isCommitted(record) {
-			record.unexcused = !p.isExcused(record)
-			p.checkDurable(record)
-		}
-		return p.isCommitted(record)
-	})
-}
-
-func (p *pipeline) isCommitted(record *occurrence) bool {
-	return record.position < p.committed[record.partition]
+	return text
 }

@@ -13,25 +13,26 @@ import (
 	"github.com/seedbed-sim/seedbed/checkers"
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
 var (
-	topicToTopic = pipelineConfig{From: endpoint{Topic: "a"}, To: &endpoint{Topic: "b"}, Group: "g", Guarantee: exactlyOnce, Ordered: true}
-	atLeastOnce  = pipelineConfig{From: endpoint{Topic: "a"}, To: &endpoint{Topic: "b"}, Ordered: true}
-	monotonic    = pipelineConfig{From: endpoint{Topic: "a"}, Group: "g", Monotonic: true}
-	topicToStore = pipelineConfig{
-		From: endpoint{Topic: "a"}, Group: "g", Guarantee: exactlyOnce, Ordered: true,
-		To: &endpoint{Log: regexp.MustCompile(`stored (\w+)`), Recovered: regexp.MustCompile("recovered")},
+	topicToTopic = pipeline.Config{From: pipeline.Endpoint{Topic: "a"}, To: &pipeline.Endpoint{Topic: "b"}, Group: "g", Guarantee: "exactly-once", Ordered: true}
+	atLeastOnce  = pipeline.Config{From: pipeline.Endpoint{Topic: "a"}, To: &pipeline.Endpoint{Topic: "b"}, Ordered: true}
+	monotonic    = pipeline.Config{From: pipeline.Endpoint{Topic: "a"}, Group: "g", Monotonic: true}
+	topicToStore = pipeline.Config{
+		From: pipeline.Endpoint{Topic: "a"}, Group: "g", Guarantee: "exactly-once", Ordered: true,
+		To: &pipeline.Endpoint{Log: regexp.MustCompile(`stored (\w+)`), Recovered: regexp.MustCompile("recovered")},
 	}
-	logToTopic = pipelineConfig{
-		From: endpoint{Log: regexp.MustCompile(`sent (?P<key>\w) (\w+)`)}, To: &endpoint{Topic: "b", Match: regexp.MustCompile(`id=(\w+)`)},
-		Guarantee: exactlyOnce, Ordered: true,
+	logToTopic = pipeline.Config{
+		From: pipeline.Endpoint{Log: regexp.MustCompile(`sent (?P<key>\w) (\w+)`)}, To: &pipeline.Endpoint{Topic: "b", Match: regexp.MustCompile(`id=(\w+)`)},
+		Guarantee: "exactly-once", Ordered: true,
 	}
 )
 
 // runPipeline acts as a program would. An action that is none of the verbs is a line to print.
-func runPipeline(t *testing.T, settings pipelineConfig, actions string) harness.Result {
+func runPipeline(t *testing.T, settings pipeline.Config, actions string) harness.Result {
 	return runCluster(t, smallConfig(settings), func(c *testCluster) {
 		p := c.connect(1)
 		for action := range strings.SplitSeq(actions, "; ") {
@@ -58,7 +59,7 @@ func runPipeline(t *testing.T, settings pipelineConfig, actions string) harness.
 			case "restart":
 				c.runOn(1, func(env sim.Env) { env.Emit(guest.Started{}) })
 			default:
-				c.runOn(1, func(env sim.Env) { c.emitLine(env, action) })
+				c.runOn(1, func(env sim.Env) { c.instance().Output(env, action) })
 			}
 			c.advance(time.Millisecond)
 		}
@@ -75,7 +76,7 @@ func TestPipelineChecks(t *testing.T) {
 		lagging = `eventually "the consumer lag ends"`
 	)
 	for _, c := range []struct {
-		pipelineConfig
+		pipeline.Config
 		actions, violated string
 	}{
 		{topicToTopic, "a x y; b x y; commit 2", ""},
@@ -114,7 +115,7 @@ func TestPipelineChecks(t *testing.T) {
 		{logToTopic, "sent k x1; a via-x12; expire", lost},
 		{logToTopic, "sent k x; b other", lost},
 	} {
-		r := runPipeline(t, c.pipelineConfig, c.actions)
+		r := runPipeline(t, c.Config, c.actions)
 		assert.Equal(t, c.violated, r.Property, "%s: %s", c.actions, r.Detail)
 	}
 }
@@ -132,7 +133,7 @@ func TestAViolationTellsTheWayOfItsRecord(t *testing.T) {
 }
 
 func TestExcusedRecordsAreNoEvidence(t *testing.T) {
-	for _, settings := range []pipelineConfig{atLeastOnce, monotonic} {
+	for _, settings := range []pipeline.Config{atLeastOnce, monotonic} {
 		r := runPipeline(t, settings, "a x; expire")
 		assert.NotEqual(t, checkers.Invalid, r.Verdict)
 		assert.EqualValues(t, 1, r.Contents.Get("excused: every record expired, or came from a broken node"))

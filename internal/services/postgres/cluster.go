@@ -25,6 +25,7 @@ type cluster struct {
 	sessions    []*session          // that are open, oldest first
 	connections int                 // of programs so far
 	idle        []*adminConn
+	adminDials  int // connections of the service itself so far
 
 	// These are called in handlers of a proxy; onReady in one of the first.
 	onReady     []func()
@@ -39,6 +40,7 @@ func startCluster(config *Config, name string, r *realserver.Run) *service.Insta
 	c.readable = c.listOthers(c.primary)
 	c.assignRoles()
 	instance := &service.Instance{Inject: c.injectFault, Node: func(id sim.NodeID) sim.Node { return c.proxies[slices.Index(r.Nodes, id)] }}
+	c.startChecks(instance)
 	return instance
 }
 

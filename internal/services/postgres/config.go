@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 )
 
@@ -45,6 +46,9 @@ type Config struct {
 	Standbys    int    `yaml:"standbys" range:"0..4" doc:"The number of streaming standbys."`
 	Replication string `yaml:"replication" choices:"synchronous asynchronous" doc:"Whether commits wait for a standby. Default: synchronous."`
 
+	Pipelines  []pipeline.Config   `yaml:"pipelines" example:"[{from: select id from orders, to: select id from invoices}]" doc:"Guarantees to check."`
+	Invariants pipeline.Invariants `yaml:"invariants" example:"{no debt: select id from accounts where balance < 0}" doc:"Queries that must return no row."`
+
 	Root  string `yaml:"root" example:"./rootfs" doc:"A directory with PostgreSQL and a shell. Default: the host's installation."`
 	Image string `yaml:"image" example:"postgres:17" doc:"A container image, in place of root."`
 }
@@ -63,10 +67,11 @@ type Database struct {
 
 // Open implements service.Config.
 func (c *Config) Open(name string) (*service.Service, error) {
-	if err := c.checkFields(); err != nil {
+	if err := cmp.Or(c.checkFields(), pipeline.Validate(c.Pipelines), c.Invariants.Validate()); err != nil {
 		return nil, err
 	}
 	s := &service.Service{Nodes: []string{name}, Suffers: realserver.ProxySuffers, Evidence: c.stateEvidence(name)}
+	s.Review = pipeline.ReviewSweep(name, c.Pipelines)
 	s.Env = map[string]string{
 		"DATABASE_URL": c.formatURL(name), "PGHOST": name, "PGPORT": strconv.Itoa(int(c.Port)), "PGSSLMODE": "disable",
 		"PGUSER": c.User, "PGPASSWORD": c.clientPassword(), "PGDATABASE": c.mainDatabase(),

@@ -1,6 +1,11 @@
 package postgres
 
-import "github.com/seedbed-sim/seedbed/harness"
+import (
+	"slices"
+
+	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
+)
 
 func statementSucceeds(name string) string { return "a statement succeeds on " + name }
 
@@ -21,5 +26,5 @@ func (c *Config) stateEvidence(name string) []harness.Evidence {
 			Detail: "no failover of " + name + " completed, because its standby never caught up during the faults; raise faults.time",
 		})
 	}
-	return list
+	return slices.Concat(list, pipeline.StateEvidence(name, c.Pipelines), c.Invariants.StateEvidence(name))
 }

@@ -15,6 +15,7 @@ import (
 // queryResult is the last result set of a query of the service's own.
 type queryResult struct {
 	columns []string
+	keyed   bool       // the first column is that of a table
 	rows    [][][]byte // in text format; nil is NULL
 	err     error      // errUnavailable or a *ServerError
 }
@@ -92,6 +93,7 @@ type adminConn struct {
 
 // dialServer overrides the settings by which the service's queries would abort the application's transactions, or fail on a standby.
 func (c *cluster) dialServer(server sim.NodeID, database string) *adminConn {
+	c.adminDials++
 	a := &adminConn{Conn: c.proxies[0].Dial(server, serverPort), database: database}
 	a.OnInput = a.readResponses
 	a.Send(encodeStartup("user", adminUser, "database", database,
@@ -114,7 +116,7 @@ func (a *adminConn) handleResponse(m message) {
 	case rowDescriptionMessage:
 		var description pgproto3.RowDescription
 		_ = description.Decode(m.body())
-		a.result = queryResult{}
+		a.result = queryResult{keyed: len(description.Fields) > 0 && description.Fields[0].TableOID != 0}
 		for _, field := range description.Fields {
 			a.result.columns = append(a.result.columns, string(field.Name))
 		}

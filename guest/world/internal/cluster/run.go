@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster/leak"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -177,6 +178,8 @@ func (r *Run) CountLoadContacts(point string) func(peer sim.NodeID) {
 
 // runState is the harness.Run.State of a run with services or a Driver.Judge. Other runs leave that field to the user.
 type runState struct {
+	pipeline.Registry // services find it here
+
 	services []runningService
 	judges   []func()
 }

@@ -100,6 +100,7 @@ type runningService struct {
 // startServices adds the services' nodes. await registers a wait that follows all others.
 func (r *Run) startServices(await func(name string, p harness.Progress)) {
 	for _, s := range r.cluster.Services {
+		stateOf(r.Run).ErrorAt = r.cluster.ErrorAt
 		instance := r.startService(s, &service.Run{Run: r.Run, Nodes: s.IDs, StartTime: r.cluster.Machine.StartTime, Await: await, Unsupported: func(request string) {
 			line := unsupportedRequest + s.Name + ": " + harness.Printable(symptom.Excerpt(request))
 			r.Contents.Add(line, 1)

@@ -16,6 +16,14 @@ extended() { echo "insert into outbox default values" | pgbench -n -M prepared -
 copy() { printf '%s\n' '\N' | query "copy outbox (note) from stdin"; }
 ways='explicit implicit batch extended copy'
 
+# It creates its tables late, as an application does, and bills the orders that its arguments name.
+bill() {
+	sleep 2
+	query 'create table orders (id int primary key); create table bills (id int); create view billed as table bills'
+	query 'insert into orders values (41), (42)'
+	for id; do query "insert into bills values ($id)"; done
+}
+
 configuration() {
 	expect 'app|shop|42' "$(query "select user, current_database(), current_setting('max_connections')" "$DATABASE_URL")"
 	expect '*password authentication failed*' "$(PGPASSWORD=wrong query 'select 1')"

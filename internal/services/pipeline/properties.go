@@ -1,13 +1,11 @@
-package kafka
+package pipeline
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/seedbed-sim/seedbed/checkers"
-	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	model "github.com/seedbed-sim/seedbed/internal/kafka"
 )
@@ -16,7 +14,7 @@ import (
 type properties struct{ durable, once, isolated, ordered, monotonic *checkers.Property }
 
 func (p *pipeline) registerProperties() {
-	run := p.cluster.run
+	run := p.run
 	if p.To != nil && p.Group != "" {
 		p.durable = run.Checks.Always(p.nameProperty("no offset is committed before its effect is durable"))
 	}
@@ -28,11 +26,14 @@ func (p *pipeline) registerProperties() {
 		p.ordered = run.Checks.Always(p.nameProperty("records of a key take effect in order"))
 	}
 	if p.Monotonic {
-		p.monotonic, p.requested = run.Checks.Always(p.nameProperty("a member's commits never go back")), map[commitStream]hop{}
+		p.monotonic = run.Checks.Always(p.nameProperty("a member's commits never go back"))
 	}
 	if p.To != nil {
 		hasEffect := func(record *occurrence) bool { return len(record.effects) > 0 }
 		run.Await(p.nameProperty("every record takes effect"), p.awaitRecords(hasEffect, p.isExcused, p.describeMissingEffect))
+	}
+	if p.Guarantee == mirror {
+		run.Await(p.nameProperty("no effect outlasts its record"), p.awaitRemovals())
 	}
 	if p.Group != "" {
 		run.Await(p.nameProperty("the consumer lag ends"), p.awaitRecords(p.isCommitted, p.isExpired, p.describeLag))
@@ -40,26 +41,30 @@ func (p *pipeline) registerProperties() {
 }
 
 func (p *pipeline) nameProperty(name string) string {
-	if len(p.cluster.Pipelines) > 1 {
+	// Saved findings have the plain names for the pipelines of several Kafka services.
+	if slices.ContainsFunc(p.owner.registry.pipelines, func(q *pipeline) bool { return q.owner.Medium != Topics || p.owner.Medium != Topics }) {
+		return fmt.Sprintf("%s (%s)", name, p.name)
+	}
+	if len(p.owner.Pipelines) > 1 {
 		return fmt.Sprintf("%s (pipelines[%d])", name, p.index)
 	}
 	return name
 }
 
-// isExcused reports whether a record cannot be expected to take effect: retention has deleted it, or its node stays broken.
+// isExcused reports whether a record cannot be expected to take effect: retention has deleted it, its store has withdrawn it, or
+// its node stays broken.
 func (p *pipeline) isExcused(record *occurrence) bool {
-	c := p.cluster
-	if p.isExpired(record) {
+	if p.isExpired(record) || p.isWithdrawn(record) {
 		return true
 	}
-	if record.batch == nil && int(record.node) <= c.run.Plan.Nodes && !slices.Contains(c.run.Core(), record.node) {
+	if p.From.Log != nil && int(record.node) <= p.run.Plan.Nodes && !slices.Contains(p.run.Core(), record.node) {
 		return true
 	}
 	return p.To != nil && p.wasDeleted(record.id)
 }
 
 func (p *pipeline) isExpired(record *occurrence) bool {
-	return record.batch != nil && record.position < p.cluster.ledger.Start(record.partition)
+	return record.batch != nil && record.position < record.cluster.ledger.Start(record.partition)
 }
 
 func (p *pipeline) checkDurable(record *occurrence) {
@@ -83,9 +88,9 @@ func (p *pipeline) checkOnce(it *item) {
 
 func (p *pipeline) describeMissingEffect(record *occurrence) string {
 	text := fmt.Sprintf("%v has no effect in %v", record, p.To)
-	for _, id := range p.cluster.run.Servers() {
+	for _, id := range p.run.Servers() {
 		if slices.ContainsFunc(p.listings[id], func(o *occurrence) bool { return o.item == record.item }) {
-			return fmt.Sprintf("%s: %s has printed it, but no line that matches '%s'", text, p.cluster.run.Name(id), p.To.Recovered)
+			return fmt.Sprintf("%s: %s has printed it, but no line that matches '%s'", text, p.run.Name(id), p.To.Recovered)
 		}
 	}
 	hasEffect := func(it *item) bool { return len(it.effects) > 0 }
@@ -93,7 +98,7 @@ func (p *pipeline) describeMissingEffect(record *occurrence) string {
 	if i := slices.IndexFunc(p.order, hasEffect); i >= 0 && !anyMatch {
 		text += fmt.Sprintf("; no effect has the ID of a record (the first has %s), so check the patterns", quote(p.order[i].id))
 	}
-	return text
+	return text + p.explainAbsence(record)
 }
 
 func (p *pipeline) describeLag(record *occurrence) string {
@@ -103,40 +108,40 @@ func (p *pipeline) describeLag(record *occurrence) string {
 	return fmt.Sprintf("the group %s has committed no offset for %v", p.Group, record)
 }
 
-// settleTime is for how long after the start of a wait new records still count: a producer may never stop.
-const settleTime = feedTail + time.Second
-
 // awaitRecords waits until each record is done or excused. An excuse is no evidence, so the property does not hold in a run with
-// nothing else. Faults can do that to a correct consumer, so only a sweep of such runs fails: see statePipelineEvidence.
+// nothing else. Faults can do that to a correct consumer, so only a sweep of such runs fails: see StateEvidence.
 func (p *pipeline) awaitRecords(isDone, isExcused func(*occurrence) bool, describe func(*occurrence) string) harness.Progress {
-	var horizon clock.Time
+	h := newHorizon(p.run, p.source, p.sink)
 	var waiting []*occurrence
 	allExcused := func() bool {
 		return len(waiting) == 0 && !slices.ContainsFunc(p.records, isDone) && slices.ContainsFunc(p.records, isExcused)
 	}
-	return harness.Progress{
+	// An ID may be legitimately repeated for ever, so only duplicates up to the horizon hold up the wait.
+	isUnchecked := func(it *item) bool {
+		return p.hasUncheckedDuplicate(it) && h.includes(it.effects[max(len(it.records), 1)].at)
+	}
+	return h.guard(harness.Progress{
 		Await: func() (progress uint64, done bool) {
-			now := p.cluster.run.World.Now()
-			horizon, waiting = cmp.Or(horizon, now.Add(settleTime)), waiting[:0]
+			waiting = waiting[:0]
 			for _, record := range p.records {
 				switch {
-				case record.at > horizon:
+				case !h.includes(record.at):
 				case isDone(record) || isExcused(record):
 					progress++
 				default:
 					waiting = append(waiting, record)
 				}
 			}
-			return progress, now >= horizon && len(waiting) == 0 && !allExcused()
+			return progress, len(waiting) == 0 && !allExcused() && !slices.ContainsFunc(p.order, isUnchecked)
 		},
 		Excuses: []harness.Excuse{{Name: "every record expired, or came from a broken node", Holds: allExcused}},
 		Waiting: func() string {
 			if len(waiting) == 0 {
-				return fmt.Sprintf("pipeline checks need a recovery of at least %v", settleTime)
+				return describeShortRecovery()
 			}
 			return fmt.Sprintf("%s (records affected: %d of %d)%s", describe(waiting[0]), len(waiting), len(p.records), p.formatTrail(waiting[0].item))
 		},
-	}
+	})
 }
 
 // judge checks what is only certain at the end: transactions commit out of the order of offsets, and an aborted record may be retried.
