@@ -14,10 +14,13 @@ import (
 
 const initHelp = `Write a first test for the Go module in DIRECTORY (by default the current one). No file is ever overwritten.
 
-If the module has a server, init writes a cluster spec, seedbed.yaml. It takes the port, the HTTP routes or the Maelstrom
-workload from the source where it can, and leaves a commented example where it cannot.
+If there is a compose file, init translates it into a cluster spec, seedbed.yaml, and lists what it left out.
+COMPOSE_FILE and COMPOSE_PROFILES select other files and profiles.
 
-With --model, or if there is no main package, init writes a small model with a test for "go test". It adds seedbed to
+Otherwise it writes a spec for the module's server. It takes the services, the port, the HTTP routes or the Maelstrom
+workload from the source where it can, and leaves a commented example or a client program to fill in where it cannot.
+
+With --model, or if there is neither, init writes a small model with a test for "go test". It adds seedbed to
 go.mod, which it creates if necessary, and runs "go mod tidy", which may raise the versions of shared dependencies.`
 
 func runInit(args []string, stdout, stderr io.Writer) (code int, err error) {
@@ -25,7 +28,7 @@ func runInit(args []string, stdout, stderr io.Writer) (code int, err error) {
 	c := &cobra.Command{
 		Use: "init [DIRECTORY] [--program PACKAGE | --model [NAME] [--with-bug]]", Long: initHelp,
 		Example: cmdline.Examples(
-			"init", "a spec for this module's server",
+			"init", "a spec for this module's compose file or server",
 			"init --program ./cmd/server", "for one of several",
 			"init --model", "a model whose test passes",
 			"init ./demo --model --with-bug", "one whose test fails, in a new directory"),

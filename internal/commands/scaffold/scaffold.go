@@ -1,5 +1,5 @@
-// Package scaffold writes the first files of a seedbed user: a cluster spec for a server, or a model with its test. It reads
-// syntax only and compiles nothing, so a spec is a first guess, and says so.
+// Package scaffold writes the first files of a seedbed user: a cluster spec for a server or a compose project, or a model with its
+// test. It reads syntax only and compiles nothing, so a spec is a first guess, and says so.
 package scaffold
 
 import (
@@ -48,6 +48,13 @@ func Init(o Options, out io.Writer) (next string, err error) {
 		if err := os.MkdirAll(o.Dir, 0o777); err != nil {
 			return "", err
 		}
+	}
+	project, err := readProject(o, out)
+	if err != nil {
+		return "", err
+	}
+	if project != nil {
+		return project.writeSpec(o.Dir, out)
 	}
 	m, err := loadModule(o.Dir)
 	if err != nil {
@@ -108,32 +115,49 @@ func loadModule(dir string) (*module, error) {
 	return m, nil
 }
 
+// listPrograms analyzes the main packages.
+func (m *module) listPrograms() (all []*program, err error) {
+	for _, pkg := range collect.Filter(m.packages, goPackage.isProgram) {
+		p, err := m.analyzeProgram(pkg)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	return all, nil
+}
+
+// isProgram is false for a main package that imports the simulator, which is a command line over models.
+func (pkg goPackage) isProgram() bool {
+	return !pkg.DepOnly && pkg.Name == "main" && !slices.Contains(pkg.Deps, seedbedModule+"/sim")
+}
+
+// locatePackage returns a package's path relative to the spec.
+func (m *module) locatePackage(pkg goPackage) string {
+	dir, _ := filepath.Abs(m.dir)
+	relative, err := filepath.Rel(dir, pkg.Dir)
+	if err != nil {
+		return pkg.Dir
+	}
+	return toPattern(relative)
+}
+
 // chooseProgram returns the wanted main package, or else the only plausible one. It returns nil if there are none.
 func (m *module) chooseProgram(wanted string) (*program, error) {
 	dir, err := filepath.Abs(m.dir)
 	if err != nil {
 		return nil, err
 	}
-	var all, servers []*program
-	for _, pkg := range m.packages {
-		// A main package that imports the simulator is a command line over models, and no program to test.
-		if pkg.DepOnly || pkg.Name != "main" || slices.Contains(pkg.Deps, seedbedModule+"/sim") {
-			continue
-		}
-		p, err := m.analyzeProgram(pkg)
-		if err != nil {
-			return nil, err
-		}
-		if p.Path, err = filepath.Rel(dir, pkg.Dir); err != nil {
-			return nil, err
-		}
-		if p.Path = toPattern(p.Path); wanted != "" && (p.Path == toPattern(wanted) || wanted == pkg.ImportPath || wanted == pkg.Dir) {
-			return p, nil
-		}
-		if all = append(all, p); p.IsServer {
-			servers = append(servers, p)
+	for _, pkg := range collect.Filter(m.packages, goPackage.isProgram) {
+		if wanted != "" && (m.locatePackage(pkg) == toPattern(wanted) || wanted == pkg.ImportPath || wanted == pkg.Dir) {
+			return m.analyzeProgram(pkg)
 		}
 	}
+	all, err := m.listPrograms()
+	if err != nil {
+		return nil, err
+	}
+	servers := collect.Filter(all, func(p *program) bool { return p.IsServer })
 	switch {
 	case wanted != "" && len(all) == 0:
 		return nil, fmt.Errorf("--program %s: there is no main package in or below %s", wanted, dir)
@@ -178,7 +202,7 @@ func runGo(dir string, args ...string) (stdout string, err error) {
 var templates embed.FS
 
 // createFile fills a template into a file that must not exist.
-func createFile[Data *program | Options](file, templateName string, data Data, out io.Writer) error {
+func createFile[Data *program | *project | client | Options](file, templateName string, data Data, out io.Writer) error {
 	t, err := template.New(templateName).Funcs(template.FuncMap{"join": strings.Join}).ParseFS(templates, "templates/"+templateName)
 	if err != nil {
 		return err

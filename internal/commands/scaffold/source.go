@@ -17,6 +17,7 @@ import (
 // source is the syntax of a program's own packages. Names are matched without regard to scope or package, which also follows
 // a value into a parameter or field of the same name.
 type source struct {
+	dir       string // of the spec
 	calls     []*ast.CallExpr
 	bindings  map[string][]ast.Expr // the expressions assigned to each variable, constant and field
 	functions map[string][]ast.Node
@@ -25,7 +26,7 @@ type source struct {
 }
 
 func (m *module) parseSource(main goPackage) (*source, error) {
-	s := &source{bindings: map[string][]ast.Expr{}, functions: map[string][]ast.Node{}, words: map[string]bool{}}
+	s := &source{dir: m.dir, bindings: map[string][]ast.Expr{}, functions: map[string][]ast.Node{}, words: map[string]bool{}}
 	for _, pkg := range slices.Backward(m.packages) { // go list puts dependencies first, and the main package should win
 		if pkg.ImportPath != main.ImportPath && (!pkg.Module.Main || !slices.Contains(main.Deps, pkg.ImportPath)) {
 			continue

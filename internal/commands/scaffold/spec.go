@@ -19,6 +19,9 @@ import (
 // program is what the source of a main package reveals. The template of the spec reads its fields.
 type program struct {
 	importPath    string
+	dir           string
+	NeedsCgo      bool
+	NeedsClient   bool   // it serves a protocol other than HTTP
 	Path          string // relative to the spec
 	IsServer      bool
 	Flags         []string
@@ -31,6 +34,7 @@ type program struct {
 	Routes     []string
 	Operations []string // lines of clients.operations
 	Services   []string // lines of services
+	Forward    []string // entries of forward
 
 	IsMaelstrom bool
 	Workload    string
@@ -39,8 +43,10 @@ type program struct {
 // HasClients reports whether enough is known for clients to work.
 func (p *program) HasClients() bool { return p.Port != 0 && !p.Loopback && len(p.Operations) > 0 }
 
+const specFile = "seedbed.yaml"
+
 func writeSpec(dir string, p *program, out io.Writer) (next string, err error) {
-	file := filepath.Join(dir, "seedbed.yaml")
+	file := filepath.Join(dir, specFile)
 	next = "seedbed sweep " + cmdline.Quote(file)
 	if err := checkAbsent(file); err != nil {
 		return "", fmt.Errorf("%w; run it with %q, or write a model with --model", err, next)
@@ -56,16 +62,23 @@ func writeSpec(dir string, p *program, out io.Writer) (next string, err error) {
 	if p.takesOperands {
 		fmt.Fprintln(out, "it reads arguments after its flags: add any that it requires to args")
 	}
-	return next, createFile(file, "seedbed.yaml.tmpl", p, out)
+	if err := createFile(file, "seedbed.yaml.tmpl", p, out); err != nil {
+		return "", err
+	}
+	return next, writeClient(dir, p, out)
 }
+
+var cgoLibraries = regexp.MustCompile(`^github\.com/(confluentinc/confluent-kafka-go|mattn/go-sqlite3|linxGnu/grocksdb)\b`)
 
 func (m *module) analyzeProgram(main goPackage) (*program, error) {
 	s, err := m.parseSource(main)
 	if err != nil {
 		return nil, err
 	}
-	p := &program{importPath: main.ImportPath, takesOperands: s.mainWords["NArg"]}
+	p := &program{importPath: main.ImportPath, dir: main.Dir, Path: m.locatePackage(main), takesOperands: s.mainWords["NArg"]}
 	p.Services = s.describeServices(main.Deps)
+	p.Forward = s.describeForwards(main.Deps)
+	p.NeedsCgo = slices.ContainsFunc(main.Deps, cgoLibraries.MatchString)
 	p.IsMaelstrom = s.words[`"init_ok"`] || slices.Contains(main.Deps, "github.com/jepsen-io/maelstrom/demo/go")
 	for _, call := range s.calls {
 		if name, _, ok := splitFlagCall(call); ok && !slices.Contains(p.Flags, "--"+name) {
@@ -83,6 +96,7 @@ func (m *module) analyzeProgram(main goPackage) (*program, error) {
 	addresses, listens := s.findAddresses()
 	if p.IsServer = listens || len(routes) > 0; p.IsServer {
 		p.setAddress(addresses)
+		p.NeedsClient = !p.HasClients() && (len(routes) == 0 || s.words["grpc"])
 	}
 	return p, nil
 }
