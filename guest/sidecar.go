@@ -20,6 +20,7 @@ type Sidecar struct {
 	// These may be nil.
 	Started func(env sim.Env)
 	Ended   func(env sim.Env, end Ended)
+	Done    func() bool // reports that it need not start again
 }
 
 const sidecarRestartDelay = time.Second
@@ -101,6 +102,10 @@ func (n sidecarSupervisor) RunTurn() (ran bool, wake time.Duration) {
 }
 
 func (n *node) startSidecar(s *sidecarState) {
+	if s.Done != nil && s.Done() {
+		s.due = kernel.Never
+		return
+	}
 	if s.Started != nil {
 		s.Started(n.machine.Env)
 	}

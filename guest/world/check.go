@@ -48,7 +48,7 @@ func (r *resolver) check() error {
 	if err := cmp.Or(r.checkLayout(), r.checkProcesses()); err != nil {
 		return err
 	}
-	if err := cmp.Or(r.checkGroups(), r.checkServices(), r.checkSettings()); err != nil {
+	if err := cmp.Or(r.checkGroups(), r.checkServices(), r.checkAliases(), r.checkSettings()); err != nil {
 		return err
 	}
 	if err := r.checkOperators(); err != nil { // it needs valid groups
@@ -269,10 +269,8 @@ func (r *resolver) checkGroup(g *group) error {
 		return r.ErrorAt(r.fieldOf(g, "tolerates"), "%q is neither minority nor a number of nodes; for example: tolerates: 1", g.Tolerates)
 	case tolerated >= len(g.Nodes):
 		return r.ErrorAt(r.fieldOf(g, "tolerates"), "%s has %d nodes, so at most %d may stay broken", g.resolved.Title(), len(g.Nodes), len(g.Nodes)-1)
-	case g.Ready.Port != 0 && g.Ready.Log.Regexp != nil:
-		return r.ErrorAt(r.fieldOf(g, "ready"), "needs exactly one of port and log; for example: ready: {port: 8080}")
 	}
-	return r.checkSRV(g)
+	return cmp.Or(r.checkReadiness(g), r.checkSRV(g))
 }
 
 func (r *resolver) checkVersions(g *group) error {

@@ -36,7 +36,7 @@ var withoutEvidence = map[string]string{
 	`"all programs run" fails unless it takes effect`: "program module tags ldflags args env files after ready command native root image user workdir",
 	"it bounds or excuses, and claims no coverage":    "memory limits restart independent_nodes allow_panics tolerates rollback recovery grace_period",
 	"the simulation applies it, whatever programs do": "filesystem faults start_time srv",
-	"it only adds a route to a target with evidence":  "forward",
+	"it only adds a route to a target with evidence":  "forward aliases",
 	"it has succeeded before the first run begins":    "setup",
 	"a spec with it must have an operator that joins": "spares spare_args",
 }

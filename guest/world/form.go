@@ -199,6 +199,7 @@ func groupsForm() form {
 		optional("independent_nodes", "The group's nodes are not expected to communicate with each other.", flagForm()),
 		optional("output", "Rules for the lines that this group prints.", listForm(lineForm())),
 		optional("faults", "The kinds of faults that affect this group, or none.", groupFaultsForm()),
+		optional("aliases", "Further host names of the group.", orList(textForm("api.local"))),
 		optional("srv", "The port of each service in the group's SRV records. Default: ready.port, or the lowest that a node listens on.",
 			mapForm("{raft: 7000}", integerForm("7000", "a port", 1, 65535))),
 		optional("after", "Groups that must be ready before this one starts.", orList(textForm("store"))),
@@ -217,6 +218,8 @@ func lifecycleFields() []field {
 		optional("ready", "When a node is ready. Default: once its program has started.", form{Example: "{port: 8080}", Fields: []field{
 			optional("port", "It listens on this TCP port.", integerForm("8080", "a port", 1, 65535)),
 			optional("log", "It has printed a line that matches this regular expression.", patternForm("ready to serve")),
+			optional("command", "This command, which runs on the node every second, has exited with 0.", textForm("pg_isready")),
+			optional("exit", "Its program is a job, and has exited with 0. It does not start again.", flagForm()),
 		}}),
 		optional("versions", "The versions that plans upgrade through, oldest first.", listForm(versionForm())),
 		optional("upgrade", "The version that plans upgrade to from the program.", versionForm()),
@@ -390,6 +393,7 @@ func servicesForm() form {
 	for _, k := range service.Kinds() {
 		f := deriveForm(reflect.TypeOf(k.NewConfig()), "")
 		f.Fields = append(f.Fields,
+			optional("aliases", "Further host names of the service.", orList(textForm("db.local"))),
 			optional("kind", "The kind of service, if that is not its name.", choiceForm([]string{k.Name})),
 			optional("faults", "The kinds of faults that affect the service, or none.", groupFaultsForm()))
 		services.Fields = append(services.Fields, optional(k.Name, k.Doc, f))

@@ -47,6 +47,8 @@ type Group struct {
 	GracePeriod *time.Duration    `yaml:"grace_period"`
 	// SRV has the port of each service, for the records _SERVICE._tcp.GROUP.
 	SRV map[string]uint16 `yaml:"srv"`
+	// Aliases are further host names of all its nodes.
+	Aliases Words `yaml:"aliases"`
 }
 
 // Groups are in the order in which their nodes are numbered.
@@ -98,6 +100,10 @@ const minority Tolerance = "minority"
 type Readiness struct {
 	Port uint16  `yaml:"port"` // on which it listens for other machines
 	Log  Pattern `yaml:"log"`  // matches a line that it prints
+	// Command is a command line that runs on the node every second, until it exits with 0.
+	Command string `yaml:"command"`
+	// Exit makes the program a job: it is ready once it has exited with 0, and does not start again.
+	Exit bool `yaml:"exit"`
 }
 
 // Version is one version of a group's program. What it leaves empty is as the group has it.
@@ -152,6 +158,8 @@ type Service struct {
 	Kind   string         `yaml:"kind"` // empty means Name
 	Faults GroupFaults    `yaml:"faults"`
 	Config service.Config `yaml:"-"` // nil means the kind's defaults
+	// Aliases are further host names of the service.
+	Aliases Words `yaml:"aliases"`
 }
 
 // Services are in the order in which their nodes are numbered.

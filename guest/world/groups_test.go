@@ -200,7 +200,7 @@ func TestContradictionsGetOneClearError(t *testing.T) {
 		one + "{after: b}\n  b: {after: a}":       "none can start: a after b after a",
 		one + "{nodes: 3, tolerates: 3}":          "the group a has 3 nodes, so at most 2 may stay broken",
 		one + "{tolerates: most}":                 `"most" is neither minority nor a number`,
-		one + "{ready: {port: 1, log: up}}":       "needs exactly one of port and log",
+		one + "{ready: {port: 1, log: up}}":       "needs exactly one of port, log",
 		one + "{faults: {with: [upgrade]}}":       "upgrade cannot be added here",
 		one + "{faults: {only: [crsh]}}":          `groups.a.faults.only[0]: there is no fault "crsh"`,
 		one + "{}\nsettings: {a: [1]}":            "{a} is already a placeholder",

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -55,4 +56,36 @@ func (r *resolver) warnOfStaleAddresses() (list []error) {
 		list = append(list, r.ErrorAt(path, "this {address} goes stale when new_address moves its node; use {name}"))
 	}
 	return list
+}
+
+// checkAliases refuses a name that would stand for two things. An alias may repeat the name of one of its own nodes.
+func (r *resolver) checkAliases() error {
+	owners := map[string]string{"localhost": "each node"}
+	claim := func(owner string, names ...string) {
+		for _, name := range names {
+			owners[strings.ToLower(name)] = owner
+		}
+	}
+	aliases := map[string][]string{} // by the path of their owner
+	for _, n := range r.nodes {
+		owner := cmp.Or(strings.TrimSuffix(n.group.path, "."), "nodes")
+		claim(owner, n.Name, n.group.Name)
+		aliases[owner] = n.group.Aliases
+	}
+	for i, s := range r.cluster.Services {
+		claim(s.Field(), slices.Concat([]string{s.Name}, s.Nodes, s.ListServers())...)
+		aliases[s.Field()] = r.Services[i].Aliases
+	}
+	for _, owner := range slices.Sorted(maps.Keys(aliases)) {
+		for _, alias := range aliases[owner] {
+			if !isDomainName(alias) {
+				return r.ErrorAt(owner+".aliases", "%q is not a host name, which has letters, digits, hyphens and dots; for example: db.local", alias)
+			}
+			if other := owners[strings.ToLower(alias)]; other != "" && other != owner {
+				return r.ErrorAt(owner+".aliases", "%s is already a name of %s; remove one of the two", alias, other)
+			}
+			claim(owner, alias)
+		}
+	}
+	return nil
 }

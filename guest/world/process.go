@@ -11,6 +11,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/world/internal/cluster"
 	"github.com/seedbed-sim/seedbed/guest/world/internal/executable"
+	"github.com/seedbed-sim/seedbed/guest/world/internal/shellwords"
 )
 
 // Process has the fields that may stand wherever a program does. Those of a node override those of a version, a group and the top
@@ -208,16 +209,19 @@ func (r *resolver) applyProcess(cmd *cluster.Command, g *group, v Version) {
 		cmd.Setup = append(cmd.Setup, args)
 	}
 	for _, name := range slices.Sorted(maps.Keys(v.Sidecars)) {
-		s := v.Sidecars[name]
-		field := cmd.FindField("sidecars") + "." + name
-		sidecar := r.resolveCommand(g, Version{
-			Program: s.Program, Args: s.Args, Env: merged(v.Env, s.Env),
-			Process:  s.process().inherit(Process{Root: v.Root, Image: v.Image, User: v.User, Workdir: cmp.Or(cmd.Workdir, v.pickWorkdir("/"))}),
-			prefixes: slices.Concat([]string{field + "."}, v.prefixes),
-		})
-		sidecar.Fields.Program = field
+		sidecar := r.resolveSidecar(cmd, g, v, v.Sidecars[name], cmd.FindField("sidecars")+"."+name)
 		cmd.Sidecars = append(cmd.Sidecars, cluster.Sidecar{Command: sidecar, Name: name})
 	}
+}
+
+func (r *resolver) resolveSidecar(cmd *cluster.Command, g *group, v Version, s Sidecar, field string) *cluster.Command {
+	sidecar := r.resolveCommand(g, Version{
+		Program: s.Program, Args: s.Args, Env: merged(v.Env, s.Env),
+		Process:  s.process().inherit(Process{Root: v.Root, Image: v.Image, User: v.User, Workdir: cmp.Or(cmd.Workdir, v.pickWorkdir("/"))}),
+		prefixes: slices.Concat([]string{field + "."}, v.prefixes),
+	})
+	sidecar.Fields.Program = field
+	return sidecar
 }
 
 // declaration is one place of the spec where a program can stand, as it was written.
@@ -359,4 +363,27 @@ func (r *resolver) warnOfProcesses() (list []error) {
 		}
 	}
 	return list
+}
+
+// addProbe adds the group's readiness command, which runs as a sidecar does.
+func (r *resolver) addProbe(cmd *cluster.Command, g *group, v Version) {
+	words, _ := shellwords.Split(g.Ready.Command) // checkReadiness reports an error
+	if len(words) > 0 {
+		probe := r.resolveSidecar(cmd, g, v, Sidecar{Command: words}, r.fieldOf(g, "ready.command"))
+		cmd.Sidecars = append(cmd.Sidecars, cluster.Sidecar{Command: probe, Name: "ready.command", IsProbe: true})
+	}
+}
+
+func (r *resolver) checkReadiness(g *group) error {
+	ready := g.Ready
+	words, err := shellwords.Split(ready.Command)
+	switch {
+	case !slices.Contains([]Readiness{{Port: ready.Port}, {Log: ready.Log}, {Command: ready.Command}, {Exit: ready.Exit}}, ready):
+		return r.ErrorAt(r.fieldOf(g, "ready"), "needs exactly one of port, log, command and exit; for example: ready: {port: 8080}")
+	case err != nil:
+		return r.ErrorAt(r.fieldOf(g, "ready.command"), "%v", err)
+	case ready.Command != "" && (len(words) == 0 || words[0] == ""):
+		return r.ErrorAt(r.fieldOf(g, "ready.command"), "is empty; for example: command: pg_isready")
+	}
+	return nil
 }

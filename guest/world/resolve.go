@@ -140,8 +140,9 @@ func (r *resolver) addClientGroup() {
 func (r *resolver) addGroup(g *group) {
 	r.applyDefaults(g)
 	g.resolved = &cluster.Group{
-		Name: g.Name, Tolerates: g.tolerated(), Faults: cluster.GroupFaults(g.Faults), SRV: g.SRV,
-		Memory: int64(g.Memory), SpareArgs: g.SpareArgs, Ready: cluster.Readiness{Port: g.Ready.Port, Log: g.Ready.Log.Regexp},
+		Name: g.Name, Tolerates: g.tolerated(), Faults: cluster.GroupFaults(g.Faults), SRV: g.SRV, Aliases: g.Aliases,
+		Memory: int64(g.Memory), SpareArgs: g.SpareArgs,
+		Ready:       cluster.Readiness{Port: g.Ready.Port, Log: g.Ready.Log.Regexp, Command: g.Ready.Command, Exit: g.Ready.Exit},
 		MayRollBack: g.Rollback == nil || *g.Rollback, Independent: g.IndependentNodes, RunsLoad: g.runsLoad,
 	}
 	for i, n := range g.Nodes {
@@ -165,7 +166,9 @@ func (r *resolver) addNode(g *group, spec Node) sim.NodeID {
 	resolved := &cluster.Node{ID: sim.NodeID(len(r.cluster.Nodes) + 1), Name: n.Name, Group: g.resolved, Delay: n.Delay}
 	for _, v := range n.versions {
 		v.Args, v.Env = slices.Concat(g.Args, v.Args, n.Args), merged(g.Env, v.Env, n.Env)
-		resolved.Versions = append(resolved.Versions, r.resolveCommand(g, v))
+		cmd := r.resolveCommand(g, v)
+		r.addProbe(cmd, g, v)
+		resolved.Versions = append(resolved.Versions, cmd)
 	}
 	r.cluster.Nodes = append(r.cluster.Nodes, resolved)
 	return resolved.ID
@@ -257,6 +260,7 @@ func (r *resolver) addService(spec Service) error {
 		return err
 	}
 	s.Service = *opened
+	s.Aliases = slices.Concat(s.Aliases, spec.Aliases)
 	c.Faults.Time = cmp.Or(c.Faults.Time, s.FaultTime)
 	c.Recovery = cmp.Or(c.Recovery, s.Recovery)
 	if config, hasServers := spec.Config.(realserver.Config); hasServers {

@@ -27,7 +27,7 @@ type broker struct {
 // Start implements sim.Node.
 func (b *broker) Start(env sim.Env) {
 	b.env, b.delayed = env, map[uint64]func(){}
-	b.server = service.Listen(env, brokerPort, b.acceptTCP)
+	b.server = service.Listen(env, b.cluster.listenPort(), b.acceptTCP)
 	b.Broker.Start(env)
 }
 

@@ -42,6 +42,7 @@ type config struct {
 	MinISR            int           `yaml:"min_insync_replicas" range:"1..9" example:"1" doc:"For topics that do not set it. Default: a majority."`
 	MinSessionTimeout time.Duration `yaml:"min_session_timeout" example:"6s" doc:"The shortest session of a group member. Default: any."`
 	SASL              *saslConfig   `yaml:"sasl" example:"{users: {alice: secret}}" doc:"Clients must authenticate."`
+	Port              uint16        `yaml:"port" range:"1..65535" example:"29092" doc:"The TCP port of each broker. Default: 9092."`
 	TLS               bool          `yaml:"tls" doc:"Clients must use TLS. All nodes trust the brokers' certificates."`
 }
 
@@ -106,10 +107,12 @@ func (c *config) Open(name string) (*service.Service, error) {
 func (c *config) deploy(name string) *deployment {
 	d := &deployment{config: c, name: name, apis: listAPIs(c.TransactionVersion), scram: newSCRAMServers(c.SASL)}
 	for id := int32(1); int(id) <= c.Brokers; id++ {
-		d.addresses = append(d.addresses, kmsg.MetadataResponseBroker{NodeID: id, Host: fmt.Sprint(name, id), Port: brokerPort})
+		d.addresses = append(d.addresses, kmsg.MetadataResponseBroker{NodeID: id, Host: fmt.Sprint(name, id), Port: int32(c.listenPort())})
 	}
 	return d
 }
+
+func (c *config) listenPort() uint16 { return cmp.Or(c.Port, brokerPort) }
 
 func (c *config) defaultReplicas() int { return min(3, c.Brokers) }
 

@@ -65,6 +65,7 @@ type Group struct {
 	SpareArgs []string          // follow the arguments of a node that has joined
 	After     []*Group          // must be ready before this one starts
 	Ready     Readiness
+	Aliases   []string
 	SRV       map[string]uint16 // ports by the name of their service
 
 	Forwards    Forwards
@@ -154,11 +155,19 @@ func (c *Cluster) aliases() map[string][]sim.NodeID {
 		if g.Name != "" && hosts[g.Name] == sim.Nobody {
 			aliases[g.Name] = g.IDs()
 		}
+		for _, name := range g.Aliases {
+			if hosts[name] == sim.Nobody {
+				aliases[strings.ToLower(name)] = g.IDs()
+			}
+		}
 	}
 	for _, s := range c.Services {
 		for _, name := range append([]string{s.Name}, s.Aliases...) {
 			if lower := strings.ToLower(name); hosts[name] == sim.Nobody && aliases[lower] == nil {
 				aliases[lower] = s.IDs
+				if id := hosts[s.Name]; id != sim.Nobody && s.Deployment != nil { // its other proxies are other endpoints
+					aliases[lower] = []sim.NodeID{id}
+				}
 			}
 		}
 	}
@@ -168,7 +177,7 @@ func (c *Cluster) aliases() map[string][]sim.NodeID {
 // ChangesPerRun reports whether the plan decides what nodes run, or when.
 func (c *Cluster) ChangesPerRun() bool {
 	return len(c.Settings)+len(c.Operators) > 0 || slices.ContainsFunc(c.Groups, func(g *Group) bool {
-		return len(g.After)+len(g.Spares) > 0 || len(c.upgradable(g)) > 0
+		return len(g.After)+len(g.Spares) > 0 || len(c.upgradable(g)) > 0 || g.Ready.Exit
 	})
 }
 

@@ -47,10 +47,10 @@ func ruleMatches(l Rule) string { return fmt.Sprintf("%s matches: %s", l.Field, 
 // mustMatch is false for a rule that only forbids a line.
 func (l Rule) mustMatch() bool { return l.OneNode != "" || l.Fact != "" || l.Role != "" }
 
-// expectsContact is false for spares, which may never start.
+// expectsContact is false for spares, which may never start, and for jobs, which end before the faults.
 func (c *Cluster) expectsContact(id sim.NodeID) bool {
 	g := c.groupOf(id)
-	return len(c.Servers())-len(g.Spares) > 1 && !g.Independent && !slices.Contains(g.Spares, id)
+	return len(c.Servers())-len(g.Spares) > 1 && !g.Independent && !g.Ready.Exit && !slices.Contains(g.Spares, id)
 }
 
 // watchContacts returns the function to call when two nodes have communicated. A node must do so within its group, unless it is

@@ -83,7 +83,9 @@ func (f KillProcess) inject(on *nemesis.Scene, id sim.NodeID, _ time.Duration) (
 // runsNatively reports whether a node of the group may have a native process.
 func (c *Cluster) runsNatively(g *Group) bool {
 	return slices.ContainsFunc(c.Nodes, func(n *Node) bool {
-		return n.Group == g && slices.ContainsFunc(n.Versions, func(v *Command) bool { return v.IsNative() || len(v.Sidecars) > 0 })
+		return n.Group == g && slices.ContainsFunc(n.Versions, func(v *Command) bool {
+			return v.IsNative() || slices.ContainsFunc(v.Sidecars, func(s Sidecar) bool { return !s.IsProbe })
+		})
 	})
 }
 

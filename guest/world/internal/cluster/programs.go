@@ -95,6 +95,9 @@ func (w programWatcher) watchStep(s *sim.Step) {
 			l := &w.node(s.Node).life
 			l.cause = symptom.IdentifyExit(w.run.World.Node(s.Node), f, cmp.Or(l.said, silentSymptom))
 			w.checkExit(s.Node, l, f)
+			if n := w.node(s.Node); n.Group.Ready.Exit && f.Code == 0 {
+				w.markReady(n)
+			}
 		}
 	case SidecarEnded:
 		l := w.sidecarLife(s.Node, f.Name)
@@ -187,7 +190,10 @@ func (ro *roster) runsSteadily(id sim.NodeID) bool { return ro.findUnsteady(id) 
 // findUnsteady returns the node's program or one of its sidecars, or nil.
 func (ro *roster) findUnsteady(id sim.NodeID) *life {
 	n, world := ro.node(id), ro.run.World
-	if !n.runs || n.started != n.version || !world.Up(id) || world.Now().Sub(n.since) < steady {
+	if n.hasCompletedJob() {
+		return nil
+	}
+	if n.Group.Ready.Exit || !n.runs || n.started != n.version || !world.Up(id) || world.Now().Sub(n.since) < steady {
 		return &n.life
 	}
 	return ro.findLife(id, func(l *life) bool { return l.sidecar != "" && !ro.isSidecarHealthy(l) })

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -57,6 +58,8 @@ type nodeState struct {
 	ready      bool // it has been, since its disk was new
 	started    int  // the version of the latest start
 	starts     int
+
+	probeResult string // of the latest readiness command
 }
 
 // initialRoster has the membership with which all runs begin.
@@ -126,7 +129,7 @@ func (r *Run) supervise(n *nodeState, o *guest.Options) {
 	o.Files = maps.Clone(o.Files) // a join changes them
 	n.files = o.Files
 	o.Launch = func(o *guest.Options) *guest.Program {
-		if n.held || r.findAwaitedGroup(n.Group) != nil {
+		if n.held || n.hasCompletedJob() || r.findAwaitedGroup(n.Group) != nil {
 			return nil
 		}
 		cmd := n.Versions[n.version]
@@ -168,8 +171,10 @@ func (ro *roster) wake(id sim.NodeID) {
 
 // Readiness says when a node is ready, by one of its fields. The zero value means: once its program has started.
 type Readiness struct {
-	Port uint16         // on which it listens for other machines
-	Log  *regexp.Regexp // matches a line that it prints
+	Port    uint16         // on which it listens for other machines
+	Log     *regexp.Regexp // matches a line that it prints
+	Command string         // that a Sidecar with IsProbe runs
+	Exit    bool           // its program has exited with 0
 }
 
 // readinessInterval is the time between two probes of a port.
@@ -223,10 +228,14 @@ func (ro *roster) findAwaitedGroup(g *Group) *Group {
 // describeUnready says why a node is not ready.
 func (n *nodeState) describeUnready() string {
 	switch ready := n.Group.Ready; {
-	case n.starts == 0:
+	case len(n.startSteps) == 0:
 		return n.Name + " has not started"
 	case ready.Port != 0:
 		return fmt.Sprintf("%s has not listened on port %d", n.Name, ready.Port)
+	case ready.Command != "":
+		return fmt.Sprintf("%s has not passed %s: %s", n.Name, ready.Command, cmp.Or(n.probeResult, "it has not exited"))
+	case ready.Exit:
+		return n.Name + " has not exited with 0"
 	case ready.Log != nil:
 		return fmt.Sprintf("%s has printed no line that matches %s", n.Name, ready.Log)
 	}

@@ -62,6 +62,7 @@ func (r *Run) build(nodes []guest.Options) {
 	r.prepareNetwork()
 	countSettings(r.Run, c.UsedSettings)
 	r.awaitServers()
+	r.awaitStartup()
 	drivers := collect.Map(c.Loads, func(l Load) Driver { return l.NewDriver(r) })
 	for i, o := range nodes {
 		r.addNode(&r.nodes[i], o, drivers)

@@ -97,9 +97,6 @@ func (r *Run) awaitServers() {
 	}
 	state.variables = map[sim.NodeID][]string{}
 	state.startupLog = map[*Service][]string{}
-	if !r.cluster.awaitsSetup() {
-		state.completeSetup = r.AwaitSetup(2*serverTimeout, func() string { return "a service is not ready" })
-	}
 	r.World.At(r.World.Now().Add(serverTimeout), func() {
 		if len(state.unready) > 0 {
 			r.abortStartup(state.unready[0], "it is not ready after "+serverTimeout.String())

@@ -13,7 +13,8 @@ import (
 // Sidecar is a native program that runs beside a Command, in the same root.
 type Sidecar struct {
 	*Command
-	Name string
+	Name    string
+	IsProbe bool // it is the readiness command
 }
 
 // SidecarStarted is the fact that a sidecar was started.
@@ -60,7 +61,7 @@ func (ro *roster) findLife(id sim.NodeID, is func(l *life) bool) *life {
 		return &n.life
 	}
 	for _, s := range n.Versions[n.started].Sidecars {
-		if l := ro.sidecarLife(id, s.Name); is(l) {
+		if l := ro.sidecarLife(id, s.Name); !s.IsProbe && is(l) {
 			return l
 		}
 	}
@@ -73,6 +74,9 @@ func (r *Run) describeSidecars(id sim.NodeID, cmd *Command, l launch, machine *g
 		o := guest.Options{Memory: machine.Memory, AssertOpened: countHeardSDKs(r.Run, s.Command)}
 		o.Args, o.Env = r.cluster.ExpandCommand(s.Command, r.cluster.scopeOf(l).Expand)
 		s.configure(&o)
+		if s.IsProbe {
+			return r.describeProbe(r.node(id), s, o)
+		}
 		record := r.sidecarLife(id, s.Name)
 		record.command = r.cluster.FormatCommandLine(o.Args)
 		o.Line = func(env sim.Env, line string) {
@@ -111,7 +115,7 @@ func (ro *roster) watchSidecarStart(id sim.NodeID, name string) {
 func (c *Cluster) stateSidecarEvidence() (list []harness.Evidence) {
 	state := func(cmd *Command, expect harness.Frequency) {
 		for _, s := range cmd.Sidecars {
-			if slices.ContainsFunc(list, func(e harness.Evidence) bool { return e.Point == sidecarRuns(s.Name) }) {
+			if s.IsProbe || slices.ContainsFunc(list, func(e harness.Evidence) bool { return e.Point == sidecarRuns(s.Name) }) {
 				continue
 			}
 			list = append(list, harness.Evidence{

@@ -91,6 +91,16 @@ func (c *container) isSentinel() bool {
 	return strings.Contains(c.repository()+slices.Concat(c.commands...).String(), "-sentinel")
 }
 
+var monitorDirective = regexp.MustCompile(`sentinel monitor ([\w.-]+)`)
+
+func (c *container) findMasterName() string {
+	text := slices.Concat(c.commands...).String() + collect.Join(c.mounts, "\n", func(target string) string { return readText(c.files[target]) })
+	if match := monitorDirective.FindStringSubmatch(text); match != nil {
+		return match[1]
+	}
+	return c.env["REDIS_MASTER_SET"]
+}
+
 func (c *container) isReplica() bool {
 	mode := c.findVariable("POSTGRESQL_REPLICATION_MODE", "REDIS_REPLICATION_MODE")
 	return mode == "slave" || mode == "replica" || c.isSentinel() || replicaCommand.MatchString(slices.Concat(c.commands...).String())
@@ -108,9 +118,11 @@ func (t *translator) addReplica(kind serverKind, c *container) {
 	case c.isSentinel():
 		const sentinelPort = 26379
 		kind.port = sentinelPort
-		address = fmt.Sprintf("%s-sentinel:%d", s.Name, sentinelPort)
+		address = fmt.Sprintf("%s:%d", s.Name, sentinelPort)
+		s.MasterName = cmp.Or(s.MasterName, c.findMasterName())
 	case kind.name == redisKind:
 		s.Replicas += c.GetScale()
+		address = s.address()
 	default:
 		s.Standbys += c.GetScale()
 		s.Replication = "asynchronous" // as PostgreSQL's is by default
@@ -221,7 +233,7 @@ func (t *translator) dropSettings(s *Service, reason string, isDropped func(name
 }
 
 var (
-	managedRedisSetting = regexp.MustCompile(`^(bind|dir|daemonize|supervised|protected-mode|include|loadmodule|masterauth|unixsocket.*|` +
+	managedRedisSetting = regexp.MustCompile(`^(bind|dir|daemonize|supervised|protected-mode|include|loadmodule|masterauth|user|unixsocket.*|` +
 		`(tls|cluster)-.*|.*file(name)?)$`)
 	redisDurability = []string{"appendonly", "appendfsync", "save"}
 )

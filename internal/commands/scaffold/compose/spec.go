@@ -89,6 +89,7 @@ type Service struct {
 	Standbys    int                 `yaml:"standbys,omitempty"`
 	Replication string              `yaml:"replication,omitempty"`
 	Replicas    int                 `yaml:"replicas,omitempty"`
+	MasterName  string              `yaml:"master_name,omitempty"`
 
 	Brokers           int              `yaml:"brokers,omitempty"`
 	AutoCreateTopics  bool             `yaml:"auto_create_topics,omitempty"`
