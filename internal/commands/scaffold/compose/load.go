@@ -50,7 +50,11 @@ func (t *translator) loadProject(files []string) (*types.Project, error) {
 	options, err := cli.NewProjectOptions(files,
 		cli.WithName("seedbed"), cli.WithOsEnv, cli.WithEnvFiles(t.findDotEnv(files[0])...), cli.WithDotEnv, cli.WithDefaultProfiles(),
 		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution,
-		cli.WithLoadOptions(func(o *loader.Options) { o.Interpolate.Substitute = t.substitute }))
+		cli.WithLoadOptions(func(o *loader.Options) {
+			if o.Interpolate != nil { // it is nil while the files are only located
+				o.Interpolate.Substitute = t.substitute
+			}
+		}))
 	if err != nil {
 		return nil, err
 	}
