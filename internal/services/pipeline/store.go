@@ -9,6 +9,7 @@ import (
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -57,6 +58,9 @@ type Sighting struct {
 }
 
 func (s Sighting) String() string { return s.Source + " has " + Row{s.Columns, s.Values}.String() }
+
+// ProxyEvent returns the form that a trace stores.
+func (s Sighting) ProxyEvent() event.Proxy { return event.Proxy{Row: s.Values} }
 
 func (r Row) String() string {
 	const maxColumns = 8
