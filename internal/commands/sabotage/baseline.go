@@ -9,6 +9,9 @@ import (
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/search/exhaust"
 	"github.com/seedbed-sim/seedbed/internal/services/kafka"
+	"github.com/seedbed-sim/seedbed/internal/services/postgres"
+	"github.com/seedbed-sim/seedbed/internal/services/realserver"
+	"github.com/seedbed-sim/seedbed/internal/services/redis"
 	"github.com/seedbed-sim/seedbed/internal/services/s3"
 	"github.com/seedbed-sim/seedbed/models/objectstore"
 	"github.com/seedbed-sim/seedbed/nemesis"
@@ -19,12 +22,14 @@ import (
 type Baseline struct {
 	Result harness.Result
 
-	spec     Spec
-	servers  []sim.NodeID // the machines of the spec's programs, without that of the client
-	services []sim.NodeID // the nodes of Kafka and S3
+	spec      Spec
+	servers   []sim.NodeID // the machines of the spec's programs, without that of the client
+	services  []sim.NodeID // the nodes of Kafka and S3, and the proxies of databases
+	databases []sim.NodeID // the real servers of services
 
-	serversWrite  bool
-	storesObjects bool
+	serversWrite   bool
+	storesObjects  bool
+	databaseWrites []time.Duration // the times of the plan at which a database answered a write
 	// The load runs between these times of the plan. They lie within the fault phase, since no sweep injects a fault outside it.
 	loadFrom, loadUntil time.Duration
 }
@@ -74,6 +79,13 @@ func (b *Baseline) observe(r *harness.Run) {
 	sim.On(r.World, func(_ *sim.Step, served objectstore.Served) {
 		b.storesObjects = b.storesObjects || s3.HasStored(served)
 	})
+	noteWrite := func(s *sim.Step, wrote bool) {
+		if setup, _ := r.SetupTime(); wrote {
+			b.databaseWrites = append(b.databaseWrites, time.Duration(s.At)-setup)
+		}
+	}
+	sim.On(r.World, func(s *sim.Step, f postgres.Statement) { noteWrite(s, f.Wrote && f.Committed) })
+	sim.On(r.World, func(s *sim.Step, f redis.Command) { noteWrite(s, f.Wrote) })
 	sim.On(r.World, func(s *sim.Step, _ guest.Ended) {
 		// Outside the plan's cluster, only the workload may end.
 		if int(s.Node) > r.Plan.Nodes && r.Plan.Clients == 0 {
@@ -86,14 +98,20 @@ func (b *Baseline) observe(r *harness.Run) {
 
 func (b *Baseline) inspectNodes(r *harness.Run) {
 	for _, id := range r.Servers() {
-		if runsProgram(r.World.Node(id)) {
+		switch {
+		case realserver.IsServer(r, id):
+			b.databases = append(b.databases, id)
+		case runsProgram(r.World.Node(id)):
 			b.servers = append(b.servers, id)
-		} else {
+		default:
 			b.services = append(b.services, id)
 		}
 	}
 	if len(b.spec.World.Clients.Faults) > 0 { // only a client program or command may have faults
 		b.servers = b.servers[:len(b.servers)-1] // the client's machine follows the other programs
+	}
+	if len(b.servers) == 0 { // the spec tests the databases themselves
+		b.servers = b.databases
 	}
 	b.serversWrite = slices.ContainsFunc(b.servers, func(id sim.NodeID) bool { return r.World.Control().Departed(id) > 0 })
 }
@@ -113,6 +131,8 @@ func (b *Baseline) servicesKeepState() bool {
 	reliesOnOwnDisk := b.serversWrite && b.Result.Contents.Get(kafka.OffsetsCommitted) > 0
 	return b.storesObjects || b.usesKafka() && !reliesOnOwnDisk
 }
+
+func (b *Baseline) usesDatabase() bool { return len(b.databaseWrites) > 0 }
 
 func (b *Baseline) usesKafka() bool { return b.Result.Contents.Get(kafka.RecordsCommitted) > 0 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/seedbed-sim/seedbed/disksim"
 	"github.com/seedbed-sim/seedbed/guest/world"
 	"github.com/seedbed-sim/seedbed/harness"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -88,7 +89,7 @@ const nothingStored = "nothing is ever stored on a disk or in a service"
 
 func (b *Baseline) wipeDisks() Sabotage {
 	s := Sabotage{Name: "all disks wiped", Advice: b.adviseOnDurability(), attempts: b.timeLosses()}
-	if !b.serversWrite && !b.servicesKeepState() {
+	if !b.serversWrite && !b.servicesKeepState() && !b.usesDatabase() {
 		s.Inapplicable = nothingStored
 	}
 	s.inject = func(r *harness.Run) {
@@ -104,7 +105,7 @@ func (b *Baseline) lieAboutSyncs() Sabotage {
 	s := Sabotage{Name: "syncs lie, then power fails", Advice: b.adviseOnDurability(), lyingSync: true, attempts: b.timeLosses()}
 	switch {
 	case b.serversWrite:
-	case b.servicesKeepState():
+	case b.servicesKeepState(), b.usesDatabase():
 		s.Inapplicable = "no program writes to its own disk"
 	default:
 		s.Inapplicable = nothingStored
@@ -121,6 +122,9 @@ func (b *Baseline) lieAboutSyncs() Sabotage {
 }
 
 func (b *Baseline) wipeServices(r *harness.Run) {
+	if !slices.Equal(b.servers, b.databases) {
+		wipeNodes(r, b.databases)
+	}
 	if b.servicesKeepState() {
 		wipeNodes(r, b.services)
 	}
@@ -153,13 +157,14 @@ func (b *Baseline) cutOffServices() Sabotage {
 		Name: "services unreachable for good", attempts: b.timeOutages(),
 		Advice: "add a check that depends on the service: a pipeline, or clients whose operations reach it",
 		inject: func(r *harness.Run) {
+			inside := slices.Concat(b.services, b.databases)
 			var others []sim.NodeID
 			for id := sim.NodeID(1); int(id) <= r.World.Nodes(); id++ {
-				if !slices.Contains(b.services, id) {
+				if !slices.Contains(inside, id) {
 					others = append(others, id)
 				}
 			}
-			r.Net.Cut(netsim.Between(others, b.services))
+			r.Net.Cut(netsim.Between(others, inside))
 		},
 	}
 }
@@ -179,8 +184,14 @@ func (b *Baseline) timeLosses() [][]time.Duration {
 	return [][]time.Duration{{b.atPercent(99)}, {b.atPercent(50)}, slices.Compact(repeated)}
 }
 
+// timeOutages adds the moments of some consecutive writes to a database. If the programs make their own load, it stops with them,
+// and only the work that is under way can be missed.
 func (b *Baseline) timeOutages() [][]time.Duration {
-	return [][]time.Duration{{b.atPercent(50)}, {b.atPercent(17)}, {b.atPercent(83)}}
+	const maxWrites = 5
+	attempts := [][]time.Duration{{b.atPercent(50)}, {b.atPercent(17)}, {b.atPercent(83)}}
+	writes := slices.Compact(collect.Filter(b.databaseWrites, func(at time.Duration) bool { return b.loadFrom <= at && at < b.loadUntil }))
+	writes = writes[len(writes)/2:]
+	return slices.AppendSeq(attempts, slices.Chunk(writes[:min(len(writes), maxWrites)], 1))
 }
 
 func (b *Baseline) adviseOnDurability() string {
@@ -189,6 +200,8 @@ func (b *Baseline) adviseOnDurability() string {
 		return "add operations that write data and read it back, such as put and get"
 	case b.spec.World.Workload.Program != "" || len(b.spec.World.Workload.Command) > 0:
 		return "add a last step to the workload: after the faults, read back each acknowledged write, and exit with 1 if one is missing"
+	case b.usesDatabase():
+		return `add a pipeline from acknowledged writes to the database, with IDs that are never reused: from: {log: 'accepted (\S+)'}`
 	case b.usesKafka():
 		return "add a pipeline whose IDs are never reused; if its effects are log lines, list the store at each start and set to.recovered"
 	}
@@ -201,6 +214,8 @@ func (b *Baseline) adviseOnLiveness() string {
 		return "add operations that need an answer from a server, and have the client return its errors"
 	case b.spec.World.Workload.Program != "" || len(b.spec.World.Workload.Command) > 0:
 		return "add a last step to the workload: after the faults, retry a request until it succeeds"
+	case b.usesDatabase():
+		return "add a pipeline or an eventual invariant on unfinished work, or clients"
 	case b.usesKafka():
 		return "add a pipeline from a topic with a feed, or clients"
 	}

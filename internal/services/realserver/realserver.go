@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -75,4 +76,10 @@ func ProxySuffers(kind string) bool { return slices.Contains(networkFaults, kind
 
 var networkFaults = []string{
 	"partition", "isolate", "bridge", "ring", "clog", "swizzle_clog", "lossy", "duplicating", "reordering", "slow", "heavy_tail", "flaky",
+}
+
+// IsServer reports whether a node of a spec's run is a service's real server.
+func IsServer(r *harness.Run, id sim.NodeID) bool {
+	state, ok := r.State.(interface{ IsRealServer(sim.NodeID) bool })
+	return ok && state.IsRealServer(id)
 }

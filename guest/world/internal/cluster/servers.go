@@ -28,6 +28,11 @@ func (s *Service) hasNode(id sim.NodeID) bool {
 	return slices.Contains(s.IDs, id) || slices.ContainsFunc(s.Groups, func(g *Group) bool { return slices.Contains(g.Founders, id) })
 }
 
+// IsRealServer answers realserver.IsServer.
+func (state *runState) IsRealServer(id sim.NodeID) bool {
+	return slices.ContainsFunc(state.services, func(s runningService) bool { return s.hasNode(id) && !slices.Contains(s.IDs, id) })
+}
+
 // LacksReplicasFor reports whether one of the service's own faults is moot in its deployment.
 func (s *Service) LacksReplicasFor(kind string) bool {
 	return s.Deployment != nil && slices.Contains(s.Deployment.MootFaults, kind)
