@@ -200,6 +200,8 @@ func (e *Endpoint) validate(at string) error {
 		return service.Errorf(at+".field", "is a field of a Redis stream or hash; without key, remove it")
 	case e.Database != "" && !e.isPolled():
 		return service.Errorf(at+".database", "applies to sql and key only; remove it")
+	case e.Key != "" && strings.Trim(e.Database, "0123456789") != "":
+		return service.Errorf(at+".database", "Redis numbers its databases; for example: database: 1")
 	case e.Service != "" && e.Log != nil:
 		return service.Errorf(at+".service", "a log has the lines of all programs; remove it")
 	case e.Log != nil && e.Match != nil:

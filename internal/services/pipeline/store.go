@@ -166,7 +166,7 @@ type snapshot struct {
 }
 
 // follows reports whether the snapshot reflects all that was committed by a step.
-func (s *snapshot) follows(step uint64) bool { return s.requestedStep > step }
+func (s *snapshot) follows(step uint64) bool { return s.requestedStep >= step }
 
 // sightedRow is shared by consecutive snapshots in which the row is unchanged.
 type sightedRow struct {

@@ -31,6 +31,7 @@ func startCluster(config *Config, name string, r *realserver.Run) *service.Insta
 	c := &cluster{config: config, name: name, run: r, servers: r.Groups[0], primary: r.Groups[0][0], writeCommands: map[string]bool{}}
 	c.proxy = realserver.NewProxy(c.bootProxy)
 	instance := &service.Instance{Node: func(sim.NodeID) sim.Node { return c.proxy }}
+	c.startChecks(instance)
 	return instance
 }
 

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 )
 
@@ -38,6 +39,8 @@ type Config struct {
 
 	Root  string `yaml:"root" example:"./rootfs" doc:"A directory with Redis and a shell. Default: the host's installation."`
 	Image string `yaml:"image" example:"redis:7" doc:"A container image, in place of root."`
+
+	Pipelines []pipeline.Config `yaml:"pipelines" example:"[{from: {key: jobs}, to: {key: done}}]" doc:"Guarantees to check."`
 }
 
 // User is an entry of the access control list.
@@ -51,7 +54,12 @@ func (c *Config) Open(name string) (*service.Service, error) {
 	if err := c.checkFields(); err != nil {
 		return nil, err
 	}
+	if err := pipeline.Validate(c.Pipelines); err != nil {
+		return nil, err
+	}
 	s := &service.Service{Nodes: []string{name}, Suffers: realserver.ProxySuffers, Evidence: c.stateEvidence(name)}
+	s.Evidence = append(s.Evidence, pipeline.StateEvidence(name, c.Pipelines)...)
+	s.Review = pipeline.ReviewSweep(name, c.Pipelines)
 	s.Env = map[string]string{
 		"REDIS_URL": c.formatURL(name, c.Port), "REDIS_ADDR": formatAddress(name, c.Port),
 		"REDIS_HOST": name, "REDIS_PORT": strconv.Itoa(int(c.Port)),
