@@ -48,7 +48,7 @@ func (c *Config) Deploy(name string, files fs.FS) (*realserver.Deployment, error
 		},
 	}}
 	for i := range 1 + c.Standbys {
-		b.Nodes = append(b.Nodes, nameServer(name, i))
+		b.Nodes = append(b.Nodes, realserver.NameServer(name, i))
 	}
 	if err := b.addSetup(); err != nil {
 		return nil, err
@@ -64,8 +64,6 @@ func (c *Config) Deploy(name string, files fs.FS) (*realserver.Deployment, error
 	}
 	return d, nil
 }
-
-func nameServer(service string, index int) string { return fmt.Sprintf("%s-%d", service, index+1) }
 
 // listServerOptions ends with the settings without which the server would be unreachable, or its log hidden.
 func (c *Config) listServerOptions() (options []string) {
@@ -99,14 +97,8 @@ type groupBuilder struct {
 
 func (b *groupBuilder) addSetup() error {
 	c := b.config
-	switch {
-	case c.Image != "":
-		b.addStep("image", "create_cluster", "name an image that has it, for example: postgres:17")
-	case c.Root != "":
-		b.addStep("root", "create_cluster", "install it in that directory, or remove root to use the host's")
-	default:
-		b.addStep("", "create_cluster", "run apt-get install postgresql or dnf install postgresql-server, or set image: postgres:17")
-	}
+	field, advice := realserver.AdviseInstallation(c.Root, c.Image, "apt-get install postgresql or dnf install postgresql-server", "postgres:17")
+	b.addStep(field, "create_cluster", advice)
 	for _, name := range slices.Sorted(maps.Keys(c.Settings)) {
 		b.addStep("settings."+name, "check_setting", name+"="+c.Settings[name])
 	}
@@ -134,7 +126,7 @@ func (b *groupBuilder) addExtensions(databases []string) {
 	var script strings.Builder
 	for _, database := range databases {
 		for _, name := range b.config.Extensions {
-			fmt.Fprintf(&script, "PGDATABASE=%s\n", quoteWord(database))
+			fmt.Fprintf(&script, "PGDATABASE=%s\n", realserver.QuoteWord(database))
 			script.WriteString(formatSQLCommand("create extension if not exists " + quoteIdentifier(name) + " cascade"))
 		}
 	}
@@ -148,7 +140,7 @@ func (b *groupBuilder) addInit(field, name string, d Database) error {
 		return nil
 	}
 	var script strings.Builder
-	fmt.Fprintf(&script, "PGDATABASE=%s POSTGRES_DB=%[1]s PGUSER=%s\n", quoteWord(name), quoteWord(cmp.Or(d.Owner, b.config.User)))
+	fmt.Fprintf(&script, "PGDATABASE=%s POSTGRES_DB=%[1]s PGUSER=%s\n", realserver.QuoteWord(name), realserver.QuoteWord(cmp.Or(d.Owner, b.config.User)))
 	for i, source := range d.Init {
 		migrations, err := readMigrations(b.specFiles, source)
 		if err != nil {
@@ -164,7 +156,7 @@ func (b *groupBuilder) addInit(field, name string, d Database) error {
 			if path.Ext(relative) == ".sh" {
 				command = "run_script"
 			}
-			fmt.Fprintf(&script, "%s %s\n", command, quoteWord(relative))
+			fmt.Fprintf(&script, "%s %s\n", command, realserver.QuoteWord(relative))
 		}
 	}
 	b.addScript(field, script.String())
@@ -190,8 +182,9 @@ func formatCreateDatabase(name, owner string) string {
 	return formatSQLCommand("create database " + quoteIdentifier(name) + " owner " + quoteIdentifier(owner))
 }
 
-func formatSQLCommand(sql string) string { return "run_sql --command " + quoteWord(sql) + "\n" }
+func formatSQLCommand(sql string) string {
+	return "run_sql --command " + realserver.QuoteWord(sql) + "\n"
+}
 
-func quoteWord(s string) string       { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 func quoteLiteral(s string) string    { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 func quoteIdentifier(s string) string { return `"` + strings.ReplaceAll(s, `"`, `""`) + `"` }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/inspect/event"
+	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
@@ -43,7 +44,7 @@ func (c *cluster) assignRoles() {
 	for _, server := range c.servers {
 		var variables []string
 		if c.config.isSynchronous() {
-			variables = append(variables, "SYNCHRONOUS_STANDBY="+quoteIdentifier(nameServer(c.name, c.findSuccessor(server))))
+			variables = append(variables, "SYNCHRONOUS_STANDBY="+quoteIdentifier(realserver.NameServer(c.name, c.findSuccessor(server))))
 		}
 		if server == c.primary {
 			variables = append(variables, "FIRST_PRIMARY=1")

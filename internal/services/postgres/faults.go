@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
+	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -55,13 +55,13 @@ type Failover struct {
 
 func (f LostCommit) String() string {
 	if f.Rollback {
-		return fmt.Sprintf("LostCommit{%s: disconnect before %s}", f.Target, countCommits(f.Count))
+		return fmt.Sprintf("LostCommit{%s: disconnect before %s}", f.Target, realserver.DescribeCount(f.Count, "commit"))
 	}
-	return fmt.Sprintf("LostCommit{%s: apply %s, and disconnect}", f.Target, countCommits(f.Count))
+	return fmt.Sprintf("LostCommit{%s: apply %s, and disconnect}", f.Target, realserver.DescribeCount(f.Count, "commit"))
 }
 
 func (f SlowCommit) String() string {
-	return fmt.Sprintf("SlowCommit{%s: delay %s by %v}", f.Target, countCommits(f.Count), f.By)
+	return fmt.Sprintf("SlowCommit{%s: delay %s by %v}", f.Target, realserver.DescribeCount(f.Count, "commit"), f.By)
 }
 
 func (f TerminateBackend) String() string {
@@ -77,16 +77,6 @@ func (f Failover) String() string {
 	return fmt.Sprintf("Failover{%s after %v without replication}", f.Target, f.Lag)
 }
 
-func countCommits(count int) string {
-	switch count {
-	case 0:
-		return "each commit"
-	case 1:
-		return "the next commit"
-	}
-	return fmt.Sprintf("the next %d commits", count)
-}
-
 func init() {
 	const maxCount = 1000
 	type span = nemesis.Range[time.Duration]
@@ -95,36 +85,29 @@ func init() {
 		commitWindow = span{Min: 2 * time.Second, Max: 15 * time.Second}
 		drawDelay    = func(d *nemesis.Drawing) time.Duration { return time.Duration(1+d.Below(30)) * 100 * time.Millisecond }
 	)
-	registerFault(lostCommitKind, commitWindow, func(f *LostCommit, c *nemesis.Codec) {
+	realserver.RegisterFault(lostCommitKind, commitWindow, func(f *LostCommit, c *nemesis.Codec) {
 		c.Target(&f.Target)
 		c.Ordinal("count", &f.Count, maxCount)
 		c.Flag("rollback", &f.Rollback)
 	}, func(d *nemesis.Drawing) LostCommit { return LostCommit{all, 1 + d.Below(3), d.Below(3) == 0} })
-	registerFault(slowCommitKind, commitWindow, func(f *SlowCommit, c *nemesis.Codec) {
+	realserver.RegisterFault(slowCommitKind, commitWindow, func(f *SlowCommit, c *nemesis.Codec) {
 		c.Target(&f.Target)
 		c.Ordinal("count", &f.Count, maxCount)
 		c.Duration("by", &f.By)
 	}, func(d *nemesis.Drawing) SlowCommit { return SlowCommit{all, 1 + d.Below(3), drawDelay(d)} })
-	registerFault(terminateKind, span{}, func(f *TerminateBackend, c *nemesis.Codec) {
+	realserver.RegisterFault(terminateKind, span{}, func(f *TerminateBackend, c *nemesis.Codec) {
 		c.Target(&f.Target)
 		c.Ordinal("pick", &f.Pick, maxCount)
 	}, func(d *nemesis.Drawing) TerminateBackend {
 		return TerminateBackend{nemesis.Target{Node: d.Node()}, d.Below(6)}
 	})
-	registerFault(replicaLagKind, span{Min: time.Second, Max: 8 * time.Second}, func(f *ReplicaLag, c *nemesis.Codec) {
+	realserver.RegisterFault(replicaLagKind, span{Min: time.Second, Max: 8 * time.Second}, func(f *ReplicaLag, c *nemesis.Codec) {
 		c.Target(&f.Target)
 	}, func(*nemesis.Drawing) ReplicaLag { return ReplicaLag{all} })
-	registerFault(failoverKind, span{}, func(f *Failover, c *nemesis.Codec) {
+	realserver.RegisterFault(failoverKind, span{}, func(f *Failover, c *nemesis.Codec) {
 		c.Target(&f.Target)
 		c.Duration("lag", &f.Lag)
 	}, func(d *nemesis.Drawing) Failover { return Failover{all, drawDelay(d)} })
-}
-
-func registerFault[F nemesis.Fault](name string, window nemesis.Range[time.Duration], fields func(*F, *nemesis.Codec), draw func(*nemesis.Drawing) F) {
-	nemesis.Register(nemesis.Kind[F]{
-		Name: name, Fields: fields, Strike: service.Strike[F], Late: true, Usual: nemesis.FaultKind{Window: window},
-		Draw: func(f *F, d *nemesis.Drawing, _ nemesis.FaultKind) { *f = draw(d) },
-	})
 }
 
 // injectFault is the instance's Inject. Only TerminateBackend applies to the read endpoint.

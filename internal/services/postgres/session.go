@@ -60,7 +60,7 @@ func (s *session) forwardRequests() {
 	}
 	switch s.phase {
 	case opaque:
-		forwardInput(s.client)
+		s.client.ForwardInput()
 	case querying:
 		var output []byte
 		for m := peekMessage(s.client.Input()); m != nil && s.mayForward(m); m = peekMessage(s.client.Input()) {
@@ -116,10 +116,10 @@ func (s *session) forwardResponses() {
 		if input[0] == 'N' {
 			s.phase = starting
 		}
-		forwardInput(s.server)
+		s.server.ForwardInput()
 		s.forwardRequests()
 	default:
-		forwardInput(s.server)
+		s.server.ForwardInput()
 	}
 	if s.server.Ended() || s.doomed != nil && s.doomed.answered {
 		s.close()
@@ -143,11 +143,6 @@ func (s *session) filterResponse(m message) message {
 		return nil
 	}
 	return m
-}
-
-func forwardInput(from *realserver.Conn) {
-	from.Sink.Send(from.Input())
-	from.Consume(len(from.Input()))
 }
 
 func (s *session) close() {

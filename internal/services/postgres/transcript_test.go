@@ -34,7 +34,9 @@ func listDialogues() map[string]dialogue {
 		conflict = &pg.ErrorResponse{Code: "40001", Message: "conflict"}
 		binary   = []int16{pg.BinaryFormat}
 		zeros    = func(n int) string { return strings.Repeat("\x00", n) }
-		change   = func(data string) pg.Message { return &pg.CopyData{Data: []byte("w" + zeros(7) + "\x2a" + zeros(16) + data)} }
+		change   = func(data string) pg.Message {
+			return &pg.CopyData{Data: []byte("w" + zeros(7) + "\x2a" + zeros(16) + data)}
+		}
 	)
 	return map[string]dialogue{
 		"binary parameters and rows": {

@@ -146,6 +146,7 @@ type Conn struct {
 	input, output []byte
 	ended         bool // no more input will arrive
 	closed        bool // by the proxy
+	closesWrite   bool // CloseWrite waits for the dial or the output
 	released      bool // inner is closed
 }
 
@@ -165,6 +166,9 @@ func (c *Conn) ForwardInput() {
 	c.Sink.Send(c.input)
 	c.input = nil
 }
+
+// IsDown reports whether a connection that the proxy still holds has failed, or is not established yet.
+func (c *Conn) IsDown() bool { return !c.released && c.inner.Connected() != nil }
 
 // Ended reports whether no more input will arrive.
 func (c *Conn) Ended() bool { return c.ended }
@@ -191,6 +195,13 @@ func (c *Conn) Close() {
 	c.proxy.armTimer()
 }
 
+// CloseWrite ends the peer's input once the queued output is sent. Nothing may be sent afterwards.
+func (c *Conn) CloseWrite() {
+	c.closesWrite = true
+	c.flushOutput()
+	c.proxy.armTimer()
+}
+
 // Abort is Close without the queued output. It also gives up a dial.
 func (c *Conn) Abort() {
 	c.output = nil
@@ -204,6 +215,10 @@ func (c *Conn) flushOutput() {
 			n = len(c.output)
 		}
 		c.output = c.output[n:]
+	}
+	if c.closesWrite && !c.closed && len(c.output) == 0 && !c.IsDown() {
+		c.closesWrite = false
+		c.inner.CloseWrite()
 	}
 	if c.closed && !c.released && len(c.output) == 0 {
 		c.released = true

@@ -3,6 +3,7 @@
 package redis
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
@@ -12,13 +13,14 @@ import (
 	"unicode"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/services/pipeline"
 	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 )
 
 func init() {
 	service.Register(service.Kind{
-		Name: "redis", Doc: "A real Redis server, optionally with replicas and Sentinels.",
+		Name: "redis", Doc: "A real Redis server, optionally with replicas and Sentinels.", Faults: ownFaults,
 		NewConfig: func() service.Config { return &Config{Port: serverPort} },
 	})
 }
@@ -37,6 +39,9 @@ type Config struct {
 	Settings map[string]string `yaml:"settings" example:"{appendfsync: everysec}" doc:"Server settings, as in redis.conf."`
 	Port     uint16            `yaml:"port" range:"1..65535" doc:"The TCP port. Default: 6379."`
 
+	Replicas   int    `yaml:"replicas" range:"0..4" doc:"The number of replicas. With any, three Sentinels elect the primary."`
+	MasterName string `yaml:"master_name" example:"cache" doc:"The name by which the Sentinels know the primary. Default: mymaster."`
+
 	Root  string `yaml:"root" example:"./rootfs" doc:"A directory with Redis and a shell. Default: the host's installation."`
 	Image string `yaml:"image" example:"redis:7" doc:"A container image, in place of root."`
 
@@ -51,7 +56,7 @@ type User struct {
 
 // Open implements service.Config.
 func (c *Config) Open(name string) (*service.Service, error) {
-	if err := c.checkFields(); err != nil {
+	if err := cmp.Or(c.checkFields(), c.checkReplication(name)); err != nil {
 		return nil, err
 	}
 	if err := pipeline.Validate(c.Pipelines); err != nil {
@@ -61,11 +66,16 @@ func (c *Config) Open(name string) (*service.Service, error) {
 	s.Evidence = append(s.Evidence, pipeline.StateEvidence(name, c.Pipelines)...)
 	s.Review = pipeline.ReviewSweep(name, c.Pipelines)
 	s.Env = map[string]string{
-		"REDIS_URL": c.formatURL(name, c.Port), "REDIS_ADDR": formatAddress(name, c.Port),
+		"REDIS_URL": c.formatURL(name), "REDIS_ADDR": formatAddress(name, c.Port),
 		"REDIS_HOST": name, "REDIS_PORT": strconv.Itoa(int(c.Port)),
 	}
 	if c.Password != "" {
 		s.Env["REDIS_PASSWORD"] = c.Password
+	}
+	if c.Replicas > 0 {
+		s.Recovery = sentinelRecovery
+		s.Env["REDIS_MASTER_NAME"] = c.masterName()
+		s.Env["REDIS_SENTINELS"] = collect.Join(listSentinels(name), ",", func(e endpoint) string { return formatAddress(name, e.mappedPort) })
 	}
 	return s, nil
 }
@@ -93,6 +103,21 @@ func (c *Config) checkFields() error {
 	return nil
 }
 
+func (c *Config) checkReplication(name string) error {
+	switch {
+	case c.Replicas == 0 && c.MasterName != "":
+		return service.Errorf("master_name", "there are no Sentinels without replicas; for example: replicas: 2")
+	case !isWord(c.masterName()):
+		return service.Errorf("master_name", "%q is not a name of letters, digits and .-_; for example: mymaster", c.MasterName)
+	}
+	for _, e := range c.listEndpoints(name) {
+		if c.Replicas > 0 && e.mappedPort == c.Port {
+			return service.Errorf("port", "%d leads to %s; choose another, for example: 6379", c.Port, e.host)
+		}
+	}
+	return nil
+}
+
 var managedSettings = map[string]string{
 	"port": "use its field port", "requirepass": "use its field password", "user": "use its field users", "aclfile": "use its field users",
 	"replicaof": "use its field replicas", "slaveof": "use its field replicas",
@@ -105,8 +130,8 @@ func isWord(s string) bool {
 	return s != "" && !strings.ContainsFunc(s, isOther)
 }
 
-func (c *Config) formatURL(host string, port uint16) string {
-	u := url.URL{Scheme: "redis", Host: formatAddress(host, port)}
+func (c *Config) formatURL(host string) string {
+	u := url.URL{Scheme: "redis", Host: formatAddress(host, c.Port)}
 	if c.Password != "" {
 		u.User = url.UserPassword("default", c.Password)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 )
 
@@ -36,10 +37,7 @@ func callScript(function string, args ...string) []string {
 
 // Deploy implements realserver.Config.
 func (c *Config) Deploy(name string, files fs.FS) (*realserver.Deployment, error) {
-	b := groupBuilder{Group: realserver.Group{
-		Nodes: []string{realserver.NameServer(name, 0)}, User: "root", Workdir: "/data",
-		Files: map[string]string{scriptFile: script, "seedbed/defaults.conf": defaultSettings, "seedbed/overrides.conf": overridingSettings},
-	}}
+	b := groupBuilder{Group: newGroup(c.listServers(name))}
 	field, advice := realserver.AdviseInstallation(c.Root, c.Image, "apt-get install redis-server or dnf install valkey", "redis:7")
 	b.addStep(field, "check_installation", advice)
 	b.addDirectives(c)
@@ -49,10 +47,22 @@ func (c *Config) Deploy(name string, files fs.FS) (*realserver.Deployment, error
 	if _, listed := c.Users["default"]; listed || c.Password != "" { // after init, whose scripts therefore need no password
 		b.addDirective("users.default", formatUser("default", User{Password: c.Password, Rules: c.Users["default"].Rules}))
 	}
-	b.Command = callScript("start_server", b.directives...)
+	b.Command = callScript("start_server", append(b.directives, "replica-announce-ip {name}")...)
 	start := func(r *realserver.Run) *service.Instance { return startCluster(c, name, r) }
 	d := &realserver.Deployment{Root: c.Root, Image: c.Image, Groups: []realserver.Group{b.Group}, Start: start}
+	if c.Replicas > 0 {
+		d.Groups = append(d.Groups, c.deploySentinels(name))
+	} else {
+		d.MootFaults = []string{failoverKind}
+	}
 	return d, nil
+}
+
+func newGroup(nodes []endpoint) realserver.Group {
+	return realserver.Group{
+		Nodes: collect.Map(nodes, func(e endpoint) string { return e.host }), User: "root", Workdir: "/data",
+		Files: map[string]string{scriptFile: script, "seedbed/defaults.conf": defaultSettings, "seedbed/overrides.conf": overridingSettings},
+	}
 }
 
 // groupBuilder writes the setup. Each field of the spec has steps of its own, so that an error names its line.

@@ -99,16 +99,3 @@ func (a *adminConn) fail(err error) {
 		a.done(value{}, err)
 	}
 }
-
-const pollInterval = 100 * time.Millisecond
-
-// pollNode repeats a command until a reply is accepted, and then calls done.
-func (c *cluster) pollNode(node sim.NodeID, command []string, accept func(reply value) bool, done func()) {
-	c.queryNode(node, 0, command, func(reply value, err error) {
-		if err == nil && accept(reply) {
-			done()
-			return
-		}
-		c.proxy.After(pollInterval, func() { c.pollNode(node, command, accept, done) })
-	})
-}

@@ -58,6 +58,16 @@ func (v value) listTexts() []string {
 	return texts
 }
 
+// findField returns the text of a map's value, or the empty string.
+func (v value) findField(name string) string {
+	for i := 0; i+1 < len(v.elements); i += 2 {
+		if v.elements[i].text == name {
+			return v.elements[i+1].text
+		}
+	}
+	return ""
+}
+
 // decoder reads the values of a stream. It keeps its progress in an incomplete value, so a long one takes linear time.
 type decoder struct {
 	offset int             // of the first byte that is not decoded
@@ -154,11 +164,13 @@ func (d *decoder) decodeCommand(input []byte) (words []string, raw []byte, err e
 }
 
 func encodeCommand(words ...string) []byte {
-	b := fmt.Appendf(nil, "*%d\r\n", len(words))
-	for _, word := range words {
-		b = appendString(b, word)
-	}
-	return b
+	return fmt.Appendf(nil, "*%d\r\n%s", len(words), encodeStrings(words...))
 }
 
-func appendString(b []byte, s string) []byte { return fmt.Appendf(b, "$%d\r\n%s\r\n", len(s), s) }
+func encodeStrings(texts ...string) string {
+	var b strings.Builder
+	for _, text := range texts {
+		fmt.Fprintf(&b, "$%d\r\n%s\r\n", len(text), text)
+	}
+	return b.String()
+}

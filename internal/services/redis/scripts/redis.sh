@@ -16,7 +16,16 @@ start_server() {
 	exec $flavor-server /data/redis.conf
 }
 
-# A power failure can leave garbage after the last synced command. Redis then refuses to start, and tells its operator to run this.
+# start_sentinel DIRECTIVES. A Sentinel keeps its state in its configuration.
+start_sentinel() {
+	if [ ! -s sentinel.conf ]; then
+		printf '%s\n' "$@" >sentinel.conf
+		sync
+	fi
+	exec $flavor-server /data/sentinel.conf --sentinel
+}
+
+# A power failure can tear the last command. Redis may then refuse to start, and tells its operator to run this.
 repair_log() {
 	for log in */*.manifest *.aof; do
 		case $log in */temp-* | temp-*) continue ;; esac

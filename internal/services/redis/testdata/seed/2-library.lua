@@ -1,0 +1,2 @@
+#!lua name=library
+redis.register_function('answer', function() return 42 end)
