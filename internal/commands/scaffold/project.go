@@ -20,6 +20,7 @@ type project struct {
 	Files       string
 	Server      *program // the one that clients would use; nil if there is none
 	ServerGroup string
+	IsLibrary   bool // no program of the module runs, so a client program has to use it
 }
 
 // readProject returns nil if the directory has no compose file, or if that does not help to run the program that the user has chosen.
@@ -81,6 +82,9 @@ var auxiliaryPath = regexp.MustCompile(`/(examples?|samples?|tools?|scripts?|tes
 // addHostPrograms completes a compose file that has only backing services.
 func (p *project) addHostPrograms(o Options) error {
 	m, err := loadModule(o.Dir)
+	if err == nil && len(m.packages) == 0 && m.goMod != "" { // the compose file has a directory of its own
+		m, err = loadModule(filepath.Dir(m.goMod))
+	}
 	if err != nil {
 		return err
 	}
@@ -105,9 +109,11 @@ func (p *project) addHostPrograms(o Options) error {
 		p.applyAnalysis(g, main)
 	}
 	if others := collect.Filter(all, func(main *program) bool { return !slices.Contains(chosen, main) }); len(others) > 0 && o.Program == "" {
-		p.Notes = append(p.Notes, "main packages left out, which --program can choose: "+listPaths(others))
+		const maxListed = 5
+		p.Notes = append(p.Notes, "--program chooses another main package, such as "+listPaths(others[:min(len(others), maxListed)]))
 	}
-	if len(chosen) == 0 { // a library, which a client program has to drive
+	if len(chosen) == 0 {
+		p.IsLibrary = true
 		p.UseLocalhost()
 		p.Server = &program{NeedsClient: true}
 		if len(p.Services) > 0 {
@@ -142,7 +148,7 @@ func (p *project) writeSpec(dir string, out io.Writer) (next string, err error) 
 	if err := createFile(file, "compose.yaml.tmpl", p, out); err != nil || p.Server == nil {
 		return next, err
 	}
-	if len(p.Groups) == 0 {
+	if p.IsLibrary {
 		next = "fill in " + filepath.Join(dir, clientFile) + ", then " + next
 	}
 	return next, writeClient(dir, p.Server, out)

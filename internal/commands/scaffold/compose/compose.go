@@ -44,7 +44,7 @@ func Read(dir string, files []string) (*Spec, error) {
 	for _, c := range t.containers {
 		t.publishPorts(c)
 		if c.group != nil {
-			c.group.After = t.listAwaitedGroups(c)
+			c.firstGroup.After = t.listAwaitedGroups(c)
 		}
 	}
 	slices.Sort(t.Notes)
@@ -69,6 +69,8 @@ type container struct {
 	// At most one of these is set. Several containers can become one service.
 	service *Service
 	group   *Group
+
+	firstGroup *Group // group, or the first of the jobs that precede its program
 }
 
 func (t *translator) inspectContainer(config types.ServiceConfig) *container {
@@ -116,11 +118,10 @@ func (t *translator) mountFiles(c *container) {
 		case !t.isInProject(v.Source):
 		case isFile(v.Source) || isDir(v.Source):
 			mount(v.Target, v.Source)
+		case path.Ext(v.Target) != "":
+			t.notef(c.Name, "%s is not mounted: %s does not exist", v.Target, t.relativize(v.Source))
 		default:
 			mount(v.Target, "")
-			if path.Ext(v.Target) != "" {
-				t.notef(c.Name, "%s does not exist", t.relativize(v.Source))
-			}
 		}
 	}
 	mountObject := func(target, source string) {
@@ -208,7 +209,7 @@ func (c *container) dependsOn(other *container) bool {
 
 // toolImage matches user interfaces and monitoring, which no guarantee of an application depends on.
 var toolImage = regexp.MustCompile(`(^|/)(adminer|pgadmin4?|pgweb|kafdrop|akhq|kowl|console|kafka-manager|cmak|.*control-center|.*[-_]ui|` +
-	`redisinsight|redis-commander|asynqmon|riverui|mongo-express|kibana|prometheus|alertmanager|cadvisor|.*[-_]exporter|zipkin|` +
+	`redisinsight|redis-commander|asynqmon|riverui|mongo-express|kibana|.*-dashboards|prometheus|alertmanager|cadvisor|.*[-_]exporter|zipkin|` +
 	`opentelemetry-collector.*|(grafana|jaegertracing|portainer)/.*)$`)
 
 // omitCompanion reports whether a container is of no use in a simulation.
@@ -219,6 +220,8 @@ func (t *translator) omitCompanion(c *container) bool {
 		t.notef(c.Name, "left out: it has no replicas")
 	case c.program != nil:
 		return false
+	case toolImage.MatchString(c.repository()) && isUsed:
+		t.notef(c.Name, "left out: it is monitoring; turn that off in the programs, which cannot resolve its name")
 	case toolImage.MatchString(c.repository()):
 		t.notef(c.Name, "left out: it is a user interface or monitoring")
 	case strings.HasSuffix(c.repository(), "zookeeper") && t.findService(kafkaKind) != nil && !isUsed:
@@ -235,12 +238,18 @@ func (t *translator) publishPorts(c *container) {
 		t.published[c.service.port] = c.service.address()
 	}
 	for _, port := range c.Ports {
+		address := fmt.Sprintf("%s:%d", c.Name, port.Target)
 		local := cmp.Or(parseNumber(port.Published), int(port.Target))
 		switch {
 		case port.Protocol == "udp":
+		case t.published[local] != "":
+			t.notef(c.Name, "port %d of localhost already leads to %s", local, t.published[local])
 		case c.group != nil:
-			t.published[local] = fmt.Sprintf("%s:%d", c.Name, port.Target)
-		case c.service != nil && (int(port.Target) == c.service.port || t.moved[fmt.Sprintf("%s:%d", c.Name, port.Target)] != ""):
+			t.published[local] = address
+		case c.service == nil:
+		case c.isReplica() && t.moved[address] != "":
+			t.published[local] = t.moved[address]
+		case int(port.Target) == c.service.port || t.moved[address] != "":
 			t.published[local] = c.service.address()
 		}
 	}

@@ -122,7 +122,7 @@ func (d *dockerfile) applyInstruction(name string, flags command, text string) {
 			d.copyFiles(flags.findValue("from"), source, words[len(words)-1])
 		}
 	case name == "RUN":
-		d.recordBuilds(script)
+		d.recordBuilds(d.build.Context, script)
 	}
 }
 
@@ -194,28 +194,28 @@ func (d *dockerfile) copyFiles(from, source, target string) {
 }
 
 // recordBuilds adds the outputs of go build and go install.
-func (d *dockerfile) recordBuilds(script []command) {
-	shell := *d.stage // cd lasts until the end of the instruction
+func (s *stage) recordBuilds(context string, script []command) {
+	shell := *s // cd lasts until the end of the script
 	for _, c := range script {
 		shell.followDirectory(c)
 		args, builds := c.cutAfter("go", "build")
 		output := cmp.Or(args.findValue("o"), ".")
 		if !builds {
 			args, builds = c.cutAfter("go", "install")
-			output = cmp.Or(d.env["GOBIN"], "/go/bin") + "/"
+			output = cmp.Or(s.env["GOBIN"], "/go/bin") + "/"
 		}
 		if !builds {
 			continue
 		}
-		d.usesGo = true
-		list := shell.resolveBuilds(d.build.Context, args)
+		s.usesGo = true
+		list := shell.resolveBuilds(context, args)
 		for _, build := range list {
 			name := resolvePath(shell.workdir, output)
 			if directoryTarget.MatchString(output) || len(list) > 1 {
 				name = path.Join(name, build.name)
 			}
-			build.usesCgo = d.env["CGO_ENABLED"] == "1" || slices.Contains(c, "CGO_ENABLED=1")
-			d.binaries[name] = build
+			build.usesCgo = s.env["CGO_ENABLED"] == "1" || slices.Contains(c, "CGO_ENABLED=1")
+			s.binaries[name] = build
 		}
 	}
 }

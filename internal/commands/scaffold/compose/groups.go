@@ -26,7 +26,6 @@ func (t *translator) addGroup(c *container) {
 	default:
 		t.setImage(g, c)
 	}
-	g.Args = collect.Map(g.Args, t.replaceAddresses)
 	for name, value := range c.env {
 		g.Env[name] = t.replaceAddresses(value)
 	}
@@ -46,20 +45,28 @@ func (t *translator) addGroup(c *container) {
 	t.noteIgnoredFields(c)
 	t.noteVolumes(c)
 	c.group = g
+	c.firstGroup = g
 	t.Groups = append(t.Groups, g)
+	if c.program != nil {
+		t.addPrecedingJobs(c)
+	}
 }
 
 // sourceFile matches the files that an image has only for its build.
 var sourceFile = regexp.MustCompile(`(\.go|/go\.(mod|sum|work)|/\.git)$`)
 
-func (t *translator) setProgram(g *Group, c *container) {
-	p := c.program
+func (t *translator) setInvocation(g *Group, p *invocation) {
 	t.setPackage(g, p.dir)
 	g.Tags = p.tags
 	g.Ldflags = p.ldflags
 	g.Native = p.usesCgo
-	g.Args = p.args
+	g.Args = collect.Map(p.args, t.replaceAddresses)
 	g.Workdir = strings.TrimSuffix(p.workdir, "/")
+}
+
+func (t *translator) setProgram(g *Group, c *container) {
+	p := c.program
+	t.setInvocation(g, p)
 	for target, source := range c.files {
 		sources := map[string]string{target: source}
 		if target == "/" { // a spec cannot mount over the root
@@ -75,7 +82,26 @@ func (t *translator) setProgram(g *Group, c *container) {
 			}
 		}
 	}
-	t.noteCommands(c, slices.Delete(slices.Clone(c.commands), p.index, p.index+1))
+	others := slices.Clone(c.commands)
+	for ; p != nil; p = p.previous {
+		others[p.index] = nil
+	}
+	t.noteCommands(c, slices.DeleteFunc(others, func(line command) bool { return line == nil || t.absorbCommand(c, line) }))
+}
+
+// addPrecedingJobs translates the first part of a command such as "app migrate && app serve".
+func (t *translator) addPrecedingJobs(c *container) {
+	for p := c.program.previous; p != nil; p = p.previous {
+		job := &Group{
+			Name: fmt.Sprintf("%s-step%d", c.Name, p.index+1), Env: c.group.Env, Files: c.group.Files, Ready: readiness{Exit: true},
+		}
+		job.Nodes.name = job.Name
+		t.setInvocation(job, p)
+		t.notef(job.Name, "is an earlier command of %s, and runs once, on a disk of its own", c.Name)
+		c.firstGroup.After = []string{job.Name}
+		c.firstGroup = job
+		t.Groups = append(t.Groups, job)
+	}
 }
 
 func (s *Spec) setPackage(g *Group, dir string) {
@@ -100,6 +126,8 @@ func (t *translator) setImage(g *Group, c *container) {
 		g.Command = c.Command
 		g.Args = nil
 	}
+	g.Command = collect.Map(g.Command, t.replaceAddresses)
+	g.Args = collect.Map(g.Args, t.replaceAddresses)
 	g.User = c.User
 	g.Workdir = c.WorkingDir
 	for _, target := range c.mounts {
@@ -126,16 +154,29 @@ func (t *translator) replaceAddresses(text string) string {
 }
 
 var (
-	jobName    = regexp.MustCompile(`(^|[-_])(migrat(e|or|ions?)|init|setup|seeder)($|[-_])`)
-	probedPort = regexp.MustCompile(`(?:localhost[ /]|127\.0\.0\.1[ /]|:)(\d{2,5})\b`)
+	jobName = regexp.MustCompile(`(^|[-_])(migrat(e|or|ions?)|init|setup|seeder)($|[-_])`)
+	// finiteCommand matches tools that do their work and exit.
+	finiteCommand = regexp.MustCompile(`^((do|then|exec) )?(\S*/)?(curl|wget|psql|mysql|mongosh|cqlsh|redis-cli|mc|aws|rpk|kafka-(topics|configs|acls)(\.sh)?|` +
+		`chown|chmod|mkdir|cp)( |$)`)
+	clientImage    = regexp.MustCompile(`^(curl|mc|aws-cli|liquibase)$`)
+	endlessCommand = regexp.MustCompile(`\b(while (true|:)|sleep inf|tail -f)`)
+	probedPort     = regexp.MustCompile(`(?:localhost[ /]|127\.0\.0\.1[ /]|:)(\d{2,5})\b`)
 )
 
 // isJob reports whether a container is meant to exit. Compose states that only where another one waits for it.
 func (t *translator) isJob(c *container) bool {
-	isServer := len(c.Ports) > 0 || c.HealthCheck != nil || c.Restart == types.RestartPolicyAlways || c.Restart == types.RestartPolicyUnlessStopped
-	return jobName.MatchString(c.Name) && !isServer || slices.ContainsFunc(t.containers, func(other *container) bool {
+	isServer := len(c.Ports) > 0 || c.HealthCheck != nil || c.Restart == types.RestartPolicyAlways || c.Restart == types.RestartPolicyUnlessStopped ||
+		endlessCommand.MatchString(slices.Concat(c.commands...).String())
+	return (jobName.MatchString(c.Name) || c.runsTool()) && !isServer || slices.ContainsFunc(t.containers, func(other *container) bool {
 		return other.DependsOn[c.Name].Condition == types.ServiceConditionCompletedSuccessfully
 	})
+}
+
+// runsTool reports whether a container's last real work is that of a command-line tool.
+func (c *container) runsTool() bool {
+	lines := slices.DeleteFunc(collect.Map(c.commands, command.String), idleCommand.MatchString)
+	image := path.Base(c.repository())
+	return c.program == nil && (clientImage.MatchString(image) || migrationTool.MatchString(image) || len(lines) > 0 && finiteCommand.MatchString(lines[len(lines)-1]))
 }
 
 func (t *translator) translateReadiness(c *container, g *Group) readiness {

@@ -51,7 +51,7 @@ func (t *translator) configureKafka(c *container, s *Service) {
 	}
 	s.partitions = max(1, parseNumber(c.findKafkaSetting("NUM_PARTITIONS")))
 	if s.partitions > 1 {
-		t.notef(s.Name, "num.partitions does not apply to topics that clients create; list them under topics")
+		t.notef("num.partitions", "does not apply to topics that clients create; list them under topics")
 	}
 	for _, entry := range splitList(c.env["KAFKA_CREATE_TOPICS"]) {
 		fields := strings.Split(entry+":::", ":") // NAME:PARTITIONS:REPLICAS:POLICY

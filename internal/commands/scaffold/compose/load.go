@@ -63,7 +63,10 @@ func (t *translator) loadProject(files []string) (*types.Project, error) {
 		return nil, locateError(files, err)
 	}
 	if len(project.Services) == 0 {
-		return nil, fmt.Errorf("%s: no service is enabled; add one under services, or choose a profile with COMPOSE_PROFILES", files[0])
+		if profiles := slices.Sorted(slices.Values(project.DisabledServices.GetProfiles())); len(profiles) > 0 {
+			return nil, fmt.Errorf("%s: every service has a profile; set COMPOSE_PROFILES to some of %s", files[0], strings.Join(profiles, ","))
+		}
+		return nil, fmt.Errorf("%s: there is no service; for example: services: {db: {image: postgres}}", files[0])
 	}
 	for _, s := range project.Services {
 		for i := range s.EnvFiles {
@@ -89,7 +92,12 @@ func (t *translator) findDotEnv(composeFile string) []string {
 
 // findEnvFile falls back to the template of a file that projects keep out of version control.
 func (t *translator) findEnvFile(file string) string {
-	found := collect.Find([]string{file, file + ".example", file + ".sample", file + ".dist", file + ".template"}, isFile)
+	candidates := []string{file}
+	dir, name := filepath.Split(file)
+	for _, word := range []string{"example", "sample", "dist", "template"} {
+		candidates = append(candidates, file+"."+word, file+"-"+word, file+"_"+word, dir+word+name, dir+strings.TrimPrefix(name, ".")+"."+word)
+	}
+	found := collect.Find(candidates, isFile)
 	if found != "" && found != file {
 		t.notef(t.relativize(file), "does not exist, so %s was read", t.relativize(found))
 	}
@@ -149,6 +157,7 @@ func locateError(files []string, cause error) error {
 			bestDepth = depth
 		}
 	}
+	message = strings.Replace(message, "false schema", "is an unknown field; check its spelling and indentation", 1)
 	return fmt.Errorf("%s: %s", place, message)
 }
 

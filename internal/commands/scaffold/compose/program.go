@@ -100,9 +100,10 @@ func listMainPackages(root string) (dirs []string) {
 // invocation is the start of a Go program in a container.
 type invocation struct {
 	goBuild
-	args    command
-	workdir string
-	index   int // among the container's commands
+	args     command
+	workdir  string
+	index    int         // among the container's commands
+	previous *invocation // that has to exit first, or nil
 }
 
 // findProgram returns the Go program that a container runs last, or nil.
@@ -114,10 +115,12 @@ func (t *translator) findProgram(c *container) (last *invocation) {
 	if context == "" || c.Build == nil && !c.usesGo {
 		return nil
 	}
+	c.recordBuilds(context, c.commands)
 	shell := *c.stage
 	for i, line := range c.commands {
 		shell.followDirectory(line)
 		if found := shell.matchProgram(context, line); found != nil {
+			found.previous = last
 			last = found
 			last.index = i
 		}
@@ -127,6 +130,8 @@ func (t *translator) findProgram(c *container) (last *invocation) {
 	}
 	return last
 }
+
+var wrapperEnd = regexp.MustCompile(`(^--|exec|tini|dumb-init|entrypoint\S*|^\w+=.*|:\d+)$`)
 
 func (s *stage) matchProgram(context string, line command) *invocation {
 	if args, found := line.cutAfter("go", "run"); found {
@@ -139,12 +144,15 @@ func (s *stage) matchProgram(context string, line command) *invocation {
 			return &invocation{goBuild: builds[0], args: rest, workdir: s.workdir}
 		}
 	}
-	if idleCommand.MatchString(line.String()) && !strings.Contains(line.String(), "wait") {
+	if finiteCommand.MatchString(line.String()) || idleCommand.MatchString(line.String()) && !strings.Contains(path.Base(cmp.Or(line...)), "wait") {
 		return nil
 	}
 	for i, word := range line { // wrappers such as tini and wait-for-it precede the program
 		name := resolvePath(s.workdir, word)
 		if _, isExact := s.binaries[name]; !isExact {
+			if i > 0 && !wrapperEnd.MatchString(line[i-1]) { // an argument may happen to be a program's name
+				continue
+			}
 			name = collect.Find(sortedKeys(s.binaries), func(name string) bool { return path.Base(name) == path.Base(word) })
 		}
 		if name != "" {

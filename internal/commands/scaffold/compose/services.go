@@ -188,15 +188,37 @@ func (t *translator) configurePostgres(c *container, s *Service) {
 	})
 	for _, target := range sortedKeys(c.files) {
 		if rest, isBelow := cutDir(target, "/docker-entrypoint-initdb.d"); isBelow && (rest == "." || initFile.MatchString(rest)) {
-			s.Init = append(s.Init, collect.Map(listInitFiles(c.files[target]), t.relativize)...)
+			s.Init = append(s.Init, t.translateInit(c, c.files[target])...)
 		}
 	}
-	for _, name := range splitList(c.env["POSTGRES_MULTIPLE_DATABASES"]) { // a widely copied init script reads it
+	for _, name := range splitList(c.env[databaseList]) {
 		s.addMigrations(name)
 	}
 }
 
-// listInitFiles returns a directory itself only if it has no others: the image does not descend into them, and the service would.
+// databaseList is the variable of a widely copied init script, which the field databases replaces.
+const databaseList = "POSTGRES_MULTIPLE_DATABASES"
+
+// translateInit returns the entries of init for a mounted file or directory. It names a directory only if that has nothing to skip: the
+// image does not descend into other directories, and the service would.
+func (t *translator) translateInit(c *container, source string) []string {
+	files := slices.DeleteFunc(listInitFiles(source), func(file string) bool {
+		return path.Ext(file) == ".sh" && strings.Contains(readText(file), databaseList)
+	})
+	for _, file := range files {
+		for name := range c.env {
+			isProvided := slices.Contains([]string{"POSTGRES_USER", "POSTGRES_PASSWORD", "POSTGRES_DB", "PGDATA"}, name)
+			if !isProvided && path.Ext(file) == ".sh" && strings.Contains(readText(file), name) {
+				t.notef(c.Name, "%s does not get the variable %s", t.relativize(file), name)
+			}
+		}
+	}
+	if entries, _ := os.ReadDir(source); len(files) > 0 && len(files) == len(entries) {
+		files = []string{source}
+	}
+	return collect.Map(files, t.relativize)
+}
+
 func listInitFiles(source string) (files []string) {
 	entries, _ := os.ReadDir(source)
 	for _, entry := range entries {
@@ -204,7 +226,7 @@ func listInitFiles(source string) (files []string) {
 			files = append(files, filepath.Join(source, entry.Name()))
 		}
 	}
-	if isFile(source) || len(files) > 0 && !slices.ContainsFunc(entries, os.DirEntry.IsDir) {
+	if isFile(source) {
 		return []string{source}
 	}
 	return files

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/seedbed-sim/seedbed/internal/base/collect"
 )
 
 // command is the words of a simple command.
@@ -89,6 +91,9 @@ func (s *stage) listCommands(line command, depth int) (commands []command) {
 }
 
 func (s *stage) findScript(line command) (script string, args command) {
+	if script := s.findWatchedScript(line); script != "" {
+		return script, nil
+	}
 	if len(line) > 1 && shellName.MatchString(path.Base(line[0])) {
 		line = line[1:]
 		if i := slices.IndexFunc(line, scriptFlag.MatchString); i >= 0 && i+1 < len(line) {
@@ -99,6 +104,25 @@ func (s *stage) findScript(line command) (script string, args command) {
 		return "", nil
 	}
 	return readText(cmp.Or(s.findOnHost(line[0]), s.findOnHost("/usr/local/bin/"+line[0]))), line[1:]
+}
+
+var (
+	airCommand = regexp.MustCompile(`(?m)^\s*(?:cmd|bin)\s*=\s*"(.*)"`)
+	goCommand  = regexp.MustCompile(`\bgo (run|build) [^'"\n]*`)
+)
+
+// findWatchedScript returns the commands that a file watcher runs after each change, or "".
+func (s *stage) findWatchedScript(line command) string {
+	switch path.Base(cmp.Or(line...)) {
+	case "CompileDaemon":
+		return cmp.Or(line.findValue("build"), "go build") + "\n" + line.findValue("command")
+	case "air":
+		config := readText(s.findOnHost(cmp.Or(line.findValue("c"), ".air.toml")))
+		return collect.Join(airCommand.FindAllStringSubmatch(config, -1), "\n", func(match []string) string { return match[1] })
+	case "reflex", "nodemon", "watchexec":
+		return goCommand.FindString(line.String() + "\n" + readText(s.findOnHost(line.findValue("c", "config"))))
+	}
+	return ""
 }
 
 // listValues returns the values of a flag, written with one dash or two, and with or without "=".
@@ -151,5 +175,5 @@ func (c command) String() string { return strings.Join(c, " ") }
 
 // idleCommand matches commands that only wait, print or steer a script, so that nothing is lost without them.
 var idleCommand = regexp.MustCompile(`^((do|then|else|exec) )?(\S*/)?` +
-	`(echo|printf|sleep|set|cd|exit|true|until|while|if|fi|do|done|then|else|nc|pg_isready|cub|tail|wait\S*|go mod|mc (alias|config|ready))( |$)|` +
+	`(echo|printf|sleep|set|cd|exit|true|until|while|if|fi|do|done|then|else|nc|pg_isready|cub|tail|wait\S*|go (mod|build|install|get)|mc (alias|config|ready))( |$)|` +
 	`^$| --(list|describe)\b`)

@@ -216,6 +216,9 @@ func (s *Spec) suggestFields(service *Service) (lines []string) {
 	if service.optionalImage != "" {
 		lines = append(lines, "image: "+service.optionalImage+" # in place of the host's installation")
 	}
+	if service.Kind == postgresKind && len(service.Init) == 0 {
+		lines = append(lines, "init: migrations # files or directories, unless a program creates the tables")
+	}
 	if service != s.Services[len(s.Services)-1] || service.Kind == s3Kind {
 		return lines
 	}
