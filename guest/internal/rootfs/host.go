@@ -87,6 +87,7 @@ func (s *source) newFile(hostPath, relative string, stat fs.FileInfo) (f *hostFi
 		f.info.Mode |= linux.S_IFREG
 		f.info.Size = stat.Size()
 		f.info.Modified = stat.ModTime().UnixNano()
+		f.info.CheckHostFile = func() { _ = f.checkVersion(os.Stat(hostPath)) }
 		f.chunks = map[int64][]byte{}
 	default:
 		f.info.Mode = linux.S_IFLNK | 0o777
@@ -227,12 +228,19 @@ func (f *hostFile) readUnchanged(read func(*os.File) error) error {
 	}
 	defer file.Close()
 	err = read(file)
-	now, statErr := file.Stat()
-	if statErr != nil || !os.SameFile(now, f.stat) || now.Size() != f.stat.Size() || !now.ModTime().Equal(f.stat.ModTime()) {
-		err = fmt.Errorf("%s changed while seedbed was using it; run the command again", f.info.HostPath)
+	if changed := f.checkVersion(file.Stat()); changed != nil {
+		return changed
 	}
 	if err != nil {
 		return f.source.recordFailure(err)
 	}
 	return nil
+}
+
+// checkVersion takes the result of a stat, and records a failure unless it describes the version that runs have seen.
+func (f *hostFile) checkVersion(now fs.FileInfo, err error) error {
+	if err == nil && os.SameFile(now, f.stat) && now.Size() == f.stat.Size() && now.ModTime().Equal(f.stat.ModTime()) {
+		return nil
+	}
+	return f.source.recordFailure(fmt.Errorf("%s changed while seedbed was using it; run the command again", f.info.HostPath))
 }

@@ -207,6 +207,17 @@ func TestAChangeOnTheHostIsAnError(t *testing.T) {
 	assert.ErrorContains(t, root.Err(), "cut changed while seedbed was using it")
 }
 
+func TestMappingAReplacedFileIsAnError(t *testing.T) {
+	top := makeTree(t, "old new")
+	root := openDirectory(t, top)
+	assert.Equal(t, top+"/old", newNode(t, root).place("old").Node.HostPath())
+	require.NoError(t, root.Err())
+
+	require.NoError(t, os.Rename(top+"/new", top+"/old")) // as a package manager does
+	newNode(t, root).place("old").Node.HostPath()
+	assert.ErrorContains(t, root.Err(), "old changed while seedbed was using it")
+}
+
 func TestALargeDirectoryIsNotCopiedByARename(t *testing.T) {
 	top := makeTree(t, "d/f")
 	require.NoError(t, os.Truncate(top+"/d/f", 65<<20))

@@ -32,6 +32,8 @@ type LowerInfo struct {
 	Modified int64  // nanoseconds since 1970; 0 stands for Config.ProvidedAt
 	Target   string // of a symbolic link
 	HostPath string // empty if no file of the host has the content
+	// CheckHostFile, unless nil, makes the layer fail if the file at HostPath is no longer the version that runs have seen.
+	CheckHostFile func()
 
 	// HasOwner says that UID and GID are final. Otherwise they are 0, and GiveProvidedFiles applies.
 	HasOwner bool
@@ -122,7 +124,11 @@ func (n *Node) HostPath() string {
 		return ""
 	}
 	n.reportLowerRead()
-	return n.lower.Info().HostPath
+	info := n.lower.Info()
+	if info.CheckHostFile != nil {
+		info.CheckHostFile() // the caller bypasses Fill, and with it the layer's cache and checks
+	}
+	return info.HostPath
 }
 
 // copyUpContent turns a regular file of the layer into a provided file with content of its own.
