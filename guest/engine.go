@@ -18,6 +18,8 @@ type engine interface {
 
 // executor is an engine's part of an instance.
 type executor interface {
+	// pointCounter returns a count of switch points, which the engine decrements for each hook that it filters out.
+	pointCounter() *uint64
 	global(index int) global
 	// run calls the entryPoint or the resumePoint.
 	run(g *process, function string) error

@@ -55,6 +55,10 @@ func (x *jitExecutor) global(index int) global {
 	return x.machine.Word(x.engine.image.module.GlobalPlace(index))
 }
 
+func (x *jitExecutor) pointCounter() *uint64 {
+	return (*uint64)(x.machine.Word(x.engine.image.module.PointsLeft()))
+}
+
 func (x *jitExecutor) run(_ *process, function string) error {
 	return x.machine.Run(x.engine.image.entries[function], x)
 }

@@ -87,6 +87,8 @@ func (x wazeroExecutor) global(index int) global {
 	return x.module.ExportedGlobal(globalName(index)).(api.MutableGlobal)
 }
 
+func (wazeroExecutor) pointCounter() *uint64 { return new(uint64) }
+
 func (x wazeroExecutor) run(g *process, function string) error {
 	_, err := x.module.ExportedFunction(function).Call(&calling{context.Background(), g})
 	return err
@@ -137,7 +139,7 @@ func (i *image) rewriteForWazero(level optimization) []byte {
 			} else {
 				s.body = wasm.Improve(s.body, m.Memory, m.Breathe, m.Counter)
 			}
-			s.body = wasm.AddHooks(s.body, m.Hooks, m.Gate, m.HookHost)
+			s.body = m.AddHooks(s.body)
 		}
 		code = append(binary.AppendUvarint(append(code, s.id), uint64(len(s.body))), s.body...)
 	}

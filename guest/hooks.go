@@ -20,6 +20,7 @@ const (
 	gateSync
 	gateCalls
 	gateIntrinsics
+	gateReleases
 )
 
 // role is what a function means to the host.
@@ -30,6 +31,8 @@ const (
 	roleSync
 	roleAtomic // an assembly stub that jumps to the runtime's implementation
 	roleCall
+	roleSlowUnlock // the rest of an inlined unlock, which wakes a waiter
+	roleEmpty      // a function without arguments or effects
 	roleTimer
 	roleStatus
 	roleExecute
@@ -43,7 +46,7 @@ const (
 )
 
 var gates = [roles]byte{
-	roleSync: gateSync, roleAtomic: gateSync, roleCall: gateCalls,
+	roleSync: gateSync, roleAtomic: gateSync, roleCall: gateCalls, roleSlowUnlock: gateReleases,
 	roleTimer: gateRuntime, roleStatus: gateRuntime, roleExecute: gateRuntime,
 	roleFindWork: gateParked, roleIdle: gateParked, rolePoll: gateParked,
 	roleIntrinsic: gateIntrinsics,
@@ -53,7 +56,7 @@ var gates = [roles]byte{
 var runtimeFunctions = [roles]string{
 	roleStatus: "runtime.casgstatus", roleExecute: "runtime.execute", roleFindWork: "runtime.stockFindRunnable",
 	roleIdle: "runtime.stealWork", rolePoll: "runtime.stockNetpoll",
-	roleSchedule: "runtime.schedule", roleMorestack: "runtime.morestack",
+	roleSchedule: "runtime.schedule", roleMorestack: "runtime.morestack", roleEmpty: "runtime.publicationBarrier",
 }
 
 // timerFunctions run when a timer fires.
@@ -96,9 +99,14 @@ func (i *image) findHooks() (err error) {
 		if t.intrinsics = append(t.intrinsics, intrinsics[f.Function]); t.intrinsics[function] != nil {
 			r = roleIntrinsic
 		}
-		i.module.Hooks, t.roles = append(i.module.Hooks, wasm.NewHook(gates[r], body)), append(t.roles, r)
+		hook := wasm.NewHook(gates[r], body)
+		hook.IsPoint = r == roleSync || r == roleAtomic || r == roleCall
+		hook.CanObserve = r == roleSync || r == roleAtomic || r == roleSlowUnlock
+		i.module.Hooks = append(i.module.Hooks, hook)
+		t.roles = append(t.roles, r)
 		t.isUser, t.entries[r] = append(t.isUser, isUserCode(f)), entryOf(function)
 	}
+	i.module.UserCode = append(make([]bool, firstFunction), t.isUser...)
 	for r, name := range runtimeFunctions {
 		if name != "" && t.entries[r] == 0 {
 			return fmt.Errorf("its runtime has no function %s, so its release of Go is not supported", name)
@@ -116,6 +124,9 @@ func (g *process) setGate(gate int) {
 }
 
 func (g *process) dispatchHook(function int) uint64 {
+	if function&wasm.AfterReturn != 0 {
+		return g.preemptor.maybePreemptAfter(function &^ wasm.AfterReturn)
+	}
 	if t := &g.program.image.hookTable; t.roles[function] == roleIntrinsic {
 		return g.runIntrinsic(t.intrinsics[function])
 	}
@@ -135,6 +146,8 @@ func findRole(f unwind.Frame) role {
 		return roleAtomic
 	case slices.Contains(timerFunctions, name):
 		return roleTimer
+	case name == "internal/sync.(*Mutex).unlockSlow" || name == "sync.(*RWMutex).rUnlockSlow":
+		return roleSlowUnlock
 	case strings.HasSuffix(name, "Slow") || strings.Contains(name, "runtime_proc"):
 		return roleNone // the operation has had its switch point, or must not have one
 	case statements[name] != "" || slices.ContainsFunc(syncPrefixes, func(p string) bool { return strings.HasPrefix(name, p) }):

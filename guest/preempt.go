@@ -19,9 +19,10 @@ type preemptor struct {
 	table  *hookTable
 	sites  *siteCache
 
-	sp         uint32 // in the current hook: the address of the return address, which arguments and results follow
-	timerFired bool   // the next goroutine to become runnable was woken by a timer
-	pointsLeft int    // in the window
+	sp         uint32  // in the current hook: the address of the return address, which arguments and results follow
+	timerFired bool    // the next goroutine to become runnable was woken by a timer
+	reenters   bool    // the next hook is the second of one call; see wasm.Observe
+	pointsLeft *uint64 // in the window
 	windowEnd  time.Duration
 }
 
@@ -47,28 +48,35 @@ func (g *process) startPreemption() {
 	}
 	g.preemptor = &preemptor{
 		process: g, policy: g.options.Preemption.StartProcess(g.kernel),
-		table: &g.program.image.hookTable, sites: g.instance.sites,
+		table: &g.program.image.hookTable, sites: g.instance.sites, pointsLeft: g.instance.executor.pointCounter(),
 	}
 	g.preemptor.updateGate()
 }
 
 func (p *preemptor) updateGate() {
 	if now := p.kernel.Monotonic(); now >= p.windowEnd {
-		p.windowEnd, p.pointsLeft = now+pointWindow, pointsPerWindow
+		p.windowEnd, *p.pointsLeft = now+pointWindow, pointsPerWindow
 	}
 	gate := gateRuntime
 	if p.policy.HasParked() {
 		gate |= gateParked
 	}
-	if p.pointsLeft > 0 {
+	if *p.pointsLeft > 0 {
 		if gate |= gateSync; p.options.Preemption.Schedule.Calls {
 			gate |= gateCalls
+		}
+		if p.options.Preemption.Schedule.Releases {
+			gate |= gateReleases
 		}
 	}
 	p.setGate(gate)
 }
 
 func (p *preemptor) handleHook(function int) uint64 {
+	if p.reenters {
+		p.reenters = false
+		return wasm.Proceed
+	}
 	p.sp = uint32(p.instance.globals[stackGlobal].Get())
 	switch p.table.roles[function] {
 	case roleTimer:
@@ -88,6 +96,8 @@ func (p *preemptor) handleHook(function int) uint64 {
 		return p.returnWords(now, uint64(p.policy.Resume()), 0, now, pollUntil, 0)
 	case rolePoll: // netpoll(delay int64)
 		p.memory.write64(p.sp+8, uint64(p.policy.LimitWait(time.Duration(p.readWord(1)))))
+	case roleSlowUnlock:
+		return p.maybeObserve(function)
 	default:
 		return p.maybePreempt(function)
 	}
@@ -113,7 +123,8 @@ func (p *preemptor) trackStatus(g preemptexec.Handle, from, to uint32) {
 
 // maybePreempt handles the switch point at the entry of a function.
 func (p *preemptor) maybePreempt(function int) uint64 {
-	if p.pointsLeft--; p.pointsLeft == 0 {
+	*p.pointsLeft--
+	if *p.pointsLeft == 0 {
 		p.updateGate()
 	}
 	caller, entry, hook := p.readWord(0), entryOf(function), &p.program.image.module.Hooks[function]
@@ -122,14 +133,14 @@ func (p *preemptor) maybePreempt(function int) uint64 {
 	}
 	if p.memory.read64(p.sp-8) == entry { // the runtime restarts the function, after a switch or on a larger stack
 		p.memory.write64(p.sp-8, 0)
-		return wasm.Proceed
+		return p.maybeObserve(function)
 	}
 	g := p.runningGoroutine()
 	if uint64(g) != p.instance.globals[goroutineGlobal].Get() { // on the system stack
 		return wasm.Proceed
 	}
 	if !p.reachPoint(preemptexec.Handle(g), p.sites.findCall(caller, entry), uint32(p.readWord(1))) {
-		return wasm.Proceed
+		return p.maybeObserve(function)
 	}
 	if p.table.roles[function] == roleAtomic { // the stub has no map of its pointer arguments, but its target has
 		entry = entryOf(hook.Callee - len(p.program.image.module.Imports))
@@ -137,6 +148,40 @@ func (p *preemptor) maybePreempt(function int) uint64 {
 	if !hook.IsClosure { // the garbage collector would follow a stale pointer
 		p.instance.globals[contextGlobal].Set(0)
 	}
+	return p.failStackCheck(g, entry)
+}
+
+// maybeObserve lets a hooked function run, and asks for its return if that is a switch point.
+func (p *preemptor) maybeObserve(function int) uint64 {
+	if !p.options.Preemption.Schedule.Releases || *p.pointsLeft == 0 || !p.program.image.module.Hooks[function].CanObserve {
+		return wasm.Proceed
+	}
+	caller := p.readWord(0)
+	if !p.table.isUserPC(caller) {
+		return wasm.Proceed
+	}
+	if site := p.sites.findCall(caller, entryOf(function)); site == nil || site.Return == nil {
+		return wasm.Proceed
+	}
+	p.reenters = true
+	return wasm.Observe
+}
+
+// maybePreemptAfter handles the switch point after a releasing operation. The goroutine stops as if the same instruction had
+// called an empty function too, so the caller's stack map is valid, and the operation's results stay in its frame.
+func (p *preemptor) maybePreemptAfter(function int) uint64 {
+	p.sp = uint32(p.instance.globals[stackGlobal].Get()) - 8 // the return address was popped, but is still there
+	g, site := p.runningGoroutine(), p.sites.findCall(p.readWord(0), entryOf(function))
+	onSystemStack := uint64(g) != p.instance.globals[goroutineGlobal].Get()
+	if onSystemStack || site == nil || !p.reachPoint(preemptexec.Handle(g), site.Return, 0) {
+		return wasm.Returned
+	}
+	p.instance.globals[contextGlobal].Set(0)
+	return p.failStackCheck(g, p.table.entries[roleEmpty])
+}
+
+// failStackCheck sends the running goroutine to the scheduler. It continues at the entry of a function.
+func (p *preemptor) failStackCheck(g uint32, entry uint64) uint64 {
 	p.memory.write64(g+stackGuardOffset, stackPreempt)
 	p.memory.write64(p.sp-8, entry)
 	return p.jumpTo(p.table.entries[roleMorestack], p.sp-8)

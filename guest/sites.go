@@ -16,7 +16,26 @@ type siteCache struct {
 	calls      map[[2]uint64]*preemptexec.Site // by return address and callee
 	wakes      map[wakeKey]*preemptexec.Site
 	frameSizes map[uint64]uint32
+
+	// Direct-mapped caches in front of calls and frameSizes, indexed by hashPC. Their zero entries are right for the address 0.
+	recentCalls [1 << recentBits]recentCall
+	recentSizes [1 << recentBits]recentSize
 }
+
+const recentBits = 9
+
+type recentCall struct {
+	key  [2]uint64
+	site *preemptexec.Site
+}
+
+type recentSize struct {
+	pc   uint64
+	size uint32
+}
+
+// hashPC is Fibonacci hashing.
+func hashPC(pc uint64) uint64 { return pc * 0x9e3779b97f4a7c15 >> (64 - recentBits) }
 
 type wakeKey struct {
 	pc    uint64
@@ -24,7 +43,10 @@ type wakeKey struct {
 }
 
 func newSiteCache(symbols *unwind.Table) *siteCache {
-	return &siteCache{symbols, map[[2]uint64]*preemptexec.Site{}, map[wakeKey]*preemptexec.Site{}, map[uint64]uint32{}}
+	return &siteCache{
+		symbols: symbols, calls: map[[2]uint64]*preemptexec.Site{},
+		wakes: map[wakeKey]*preemptexec.Site{}, frameSizes: map[uint64]uint32{},
+	}
 }
 
 var receiverPunctuation = strings.NewReplacer("(*", "", ")", "", "[...]", "")
@@ -41,6 +63,10 @@ func shortName(f unwind.Frame) string {
 // findCall returns the site of a call, named after the function that the source calls, which may have been inlined.
 func (c *siteCache) findCall(pc, callee uint64) *preemptexec.Site {
 	key := [2]uint64{pc, callee}
+	recent := &c.recentCalls[hashPC(pc)]
+	if recent.key == key {
+		return recent.site
+	}
 	site, known := c.calls[key]
 	if !known {
 		frames, _ := c.symbols.Locate(pc)
@@ -51,6 +77,7 @@ func (c *siteCache) findCall(pc, callee uint64) *preemptexec.Site {
 		site = newSite(cmp.Or(statements[called.Function], shortName(called)), frames)
 		c.calls[key] = site
 	}
+	*recent = recentCall{key, site}
 	return site
 }
 
@@ -76,6 +103,10 @@ func newSite(op string, frames unwind.Stack) *preemptexec.Site {
 
 // findFrameSize includes the return address. It is 0 at the end of a stack.
 func (c *siteCache) findFrameSize(pc uint64) uint32 {
+	recent := &c.recentSizes[hashPC(pc)]
+	if recent.pc == pc {
+		return recent.size
+	}
 	size, known := c.frameSizes[pc]
 	if !known {
 		if frames, locals := c.symbols.Locate(pc); frames != nil && frames[0].Function != "runtime.goexit" {
@@ -83,6 +114,7 @@ func (c *siteCache) findFrameSize(pc uint64) uint32 {
 		}
 		c.frameSizes[pc] = size
 	}
+	*recent = recentSize{pc, size}
 	return size
 }
 

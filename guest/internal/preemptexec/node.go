@@ -6,7 +6,6 @@
 package preemptexec
 
 import (
-	"slices"
 	"time"
 
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
@@ -39,18 +38,6 @@ type visit struct {
 	goroutine int64
 	site      uint64
 	number    int
-}
-
-// Site is a preemptplan.Site with its hash.
-type Site struct {
-	preemptplan.Site
-	hash   uint64
-	isLock bool
-}
-
-// NewSite hashes a site.
-func NewSite(s preemptplan.Site) *Site {
-	return &Site{s, sim.NewStream(uint64(s.Line), s.Op+" "+s.File).At(0), slices.Contains(lockOps, s.Op)}
 }
 
 // NewNode returns nil if the machine needs no switch points.

@@ -29,6 +29,7 @@ type Scheduler struct {
 	node       *Node
 	clock      Clock
 	goroutines map[Handle]*goroutine
+	latest     *goroutine    // of findGoroutine, which is mostly asked for the same one again; may be nil
 	queued     []*goroutine  // runnable, in the runtime's queues
 	parked     []*goroutine  // preempted and taken from the runtime, oldest first
 	idleCPU    time.Duration // the CPU time when nothing last could run
@@ -126,7 +127,10 @@ func (s *Scheduler) Dequeue(h Handle) (cause string) {
 }
 
 // Forget notes that a goroutine has ended.
-func (s *Scheduler) Forget(h Handle) { delete(s.goroutines, h) }
+func (s *Scheduler) Forget(h Handle) {
+	delete(s.goroutines, h)
+	s.latest = nil
+}
 
 // Park takes a dequeued goroutine if it is preempted. The runtime must then choose another.
 func (s *Scheduler) Park(h Handle) bool {
@@ -196,10 +200,14 @@ func (s *Scheduler) unpark(i int) Handle {
 }
 
 func (s *Scheduler) findGoroutine(h Handle) *goroutine {
+	if s.latest != nil && s.latest.handle == h {
+		return s.latest
+	}
 	g := s.goroutines[h]
 	if g == nil {
 		g = &goroutine{handle: h, priority: s.drawPriority()}
 		s.goroutines[h] = g
 	}
+	s.latest = g
 	return g
 }

@@ -6,11 +6,13 @@ import (
 )
 
 // Module is a program of Go's linker, as a jit.Source. Its machine code has the same effects on memory and globals, and
-// makes the same host calls, as the result of Improve and AddHooks. It is not validated.
+// makes the same host calls, as the result of Improve and AddHooks, except as Hook.IsPoint allows. It is not validated.
 type Module struct {
 	Counter, Gate     int // globals
 	Breathe, HookHost int // imports
 	Hooks             []Hook
+	// UserCode is indexed by the high part of a return address. Machine code refers to it, so it must never be replaced.
+	UserCode []bool
 
 	Imports []string // as module.name
 	Bodies  [][]byte
@@ -95,3 +97,6 @@ func (m *Module) GlobalPlace(index int) x86.Operand {
 	}
 	return jit.Global(index)
 }
+
+// PointsLeft returns the place of the counter of Hook.IsPoint. The call that would take it to 0 always goes to the host.
+func (m *Module) PointsLeft() x86.Operand { return jit.Global(m.Counter + 1) }

@@ -2,6 +2,7 @@ package wasm
 
 import (
 	"slices"
+	"unsafe"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/jit"
 	"github.com/seedbed-sim/seedbed/guest/internal/x86"
@@ -91,19 +92,53 @@ func (t *translator) callHost(index int) {
 
 // emitHook is encodeHook in machine code.
 func (t *translator) emitHook() {
-	mask := t.module.Hooks[t.index].Mask
-	if mask == 0 {
+	hook := t.module.Hooks[t.index]
+	if hook.Mask == 0 {
 		return
 	}
-	t.TestByte(t.module.GlobalPlace(t.module.Gate), mask)
+	entry, body := t.Here(), t.NewLabel()
+	t.TestByte(t.module.GlobalPlace(t.module.Gate), hook.Mask)
 	t.seldom(x86.NotEqual, func() {
-		t.Store(x86.Quad, jit.Argument(0), x86.Imm(int64(t.index)))
-		t.callHost(t.module.HookHost)
-		t.Move(x86.Long, x86.AX, jit.Argument(0))
+		if hook.IsPoint {
+			t.filterPoint(body)
+		}
+		t.callHook(t.index)
 		t.Op(x86.Long, x86.Test, x86.AX, x86.Reg(x86.AX))
-		t.when(x86.NotEqual, func() {
-			t.Combine(x86.Long, x86.And, x86.Reg(x86.AX), x86.Imm(1))
-			t.Return()
-		})
+		t.Jump(x86.Equal, body)
+		if hook.CanObserve {
+			t.Combine(x86.Long, x86.Cmp, x86.Reg(x86.AX), x86.Imm(Observe))
+			t.when(x86.Equal, func() {
+				t.Call(entry)
+				t.Op(x86.Long, x86.Test, x86.AX, x86.Reg(x86.AX))
+				t.when(x86.Equal, func() { t.callHook(t.index | AfterReturn) })
+			})
+		}
+		t.Combine(x86.Long, x86.And, x86.Reg(x86.AX), x86.Imm(1))
+		t.Return()
 	})
+	t.Bind(body)
+}
+
+// callHook leaves the host's answer in AX.
+func (t *translator) callHook(argument int) {
+	t.Store(x86.Quad, jit.Argument(0), x86.Imm(int64(argument)))
+	t.callHost(t.module.HookHost)
+	t.Move(x86.Long, x86.AX, jit.Argument(0))
+}
+
+// filterPoint jumps to body if the host would only count the call. Most synchronization is the standard library's own.
+func (t *translator) filterPoint(body x86.Label) {
+	const functionOffset = 2 // in a return address
+	userCode, host := t.module.UserCode, t.NewLabel()
+	t.Combine(x86.Quad, x86.Cmp, t.module.PointsLeft(), x86.Imm(1))
+	t.Jump(x86.Equal, host)
+	t.Move(x86.Long, x86.AX, x86.Indexed(jit.MemoryBase, jit.StackPointer, functionOffset))
+	t.Combine(x86.Long, x86.Cmp, x86.Reg(x86.AX), x86.Imm(int64(len(userCode))))
+	t.Jump(x86.AboveOrEqual, host)
+	t.Move(x86.Quad, scratch, x86.Imm(int64(uintptr(unsafe.Pointer(unsafe.SliceData(userCode))))))
+	t.TestByte(x86.Indexed(scratch, x86.AX, 0), 1)
+	t.Jump(x86.NotEqual, host)
+	t.Combine(x86.Quad, x86.Add, t.module.PointsLeft(), x86.Imm(-1))
+	t.Jump(x86.Always, body)
+	t.Bind(host)
 }

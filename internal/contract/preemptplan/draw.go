@@ -32,6 +32,7 @@ func (space Space) Draw(seed uint64) *Schedule {
 		s.HoldSites = pick(&draws, 0, sim.Million/20, sim.Million/5, sim.Million/2)
 		s.LateSites = pick(&draws, sim.Million/10, sim.Million/2)
 	}
+	s.Releases = draws.Below(3) == 0
 	return s
 }
 

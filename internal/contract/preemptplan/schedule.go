@@ -24,6 +24,8 @@ type Schedule struct {
 	Within []string // restricts the strategy to these functions; empty means all
 	Salt   int      // varies the strategy's draws, which otherwise depend on the run's seed alone
 
+	Releases bool // there are also switch points after operations that let other goroutines proceed
+
 	LongestHold time.Duration
 	HoldSites   sim.PPM // the share of sites at which goroutines are held
 	LateSites   sim.PPM // the same for the sites at which a timer wakes a goroutine
@@ -47,7 +49,8 @@ var StrategyNames = []string{"random", "pct", "pos"}
 
 // Site is a place in a program at which a goroutine can be preempted.
 type Site struct {
-	Op       string `json:"op"` // Start, Wake, Timer, or the operation that comes next
+	Op       string `json:"op"`              // Start, Wake, Timer, or the operation that comes next
+	After    bool   `json:"after,omitempty"` // the operation has just returned instead
 	Function string `json:"function"`
 	File     string `json:"file"`
 	Line     int    `json:"line"`
@@ -84,6 +87,8 @@ func (s Switch) String() string {
 		action += " on waking"
 	case s.Op == Start:
 		action += " before it starts"
+	case s.After:
+		action += " after " + s.Op
 	default:
 		action += " before " + s.Op
 	}
@@ -113,6 +118,9 @@ func (s *Schedule) String() string {
 	if s.Calls {
 		text += ", also at calls"
 	}
+	if s.Releases {
+		text += ", also after releases"
+	}
 	if s.LongestHold > 0 {
 		text += fmt.Sprintf(", holds of up to %v at %s of the sites and %s of the timers",
 			s.LongestHold, s.HoldSites.Percent(), s.LateSites.Percent())
@@ -140,7 +148,7 @@ func (s *Schedule) Vary(i int) *Schedule {
 
 // focusOn returns a strategy that often makes switches like these, and none in other functions.
 func (s *Schedule) focusOn(switches []Switch) *Schedule {
-	focused := &Schedule{Strategy: Random, Period: 3, Calls: s.Calls}
+	focused := &Schedule{Strategy: Random, Period: 3, Calls: s.Calls, Releases: s.Releases}
 	for _, one := range switches {
 		focused.Within = collect.AppendUnique(focused.Within, one.Function)
 		if one.Hold > 0 {
