@@ -34,6 +34,8 @@ const (
 	roleSlowUnlock // the rest of an inlined unlock, which wakes a waiter
 	roleEmpty      // a function without arguments or effects
 	roleTimer
+	roleExit
+	roleGoexit
 	roleStatus
 	roleExecute
 	roleFindWork
@@ -47,7 +49,7 @@ const (
 
 var gates = [roles]byte{
 	roleSync: gateSync, roleAtomic: gateSync, roleCall: gateCalls, roleSlowUnlock: gateReleases,
-	roleTimer: gateRuntime, roleStatus: gateRuntime, roleExecute: gateRuntime,
+	roleTimer: gateRuntime, roleStatus: gateRuntime, roleExecute: gateRuntime, roleExit: gateRuntime,
 	roleFindWork: gateParked, roleIdle: gateParked, rolePoll: gateParked,
 	roleIntrinsic: gateIntrinsics,
 }
@@ -55,7 +57,7 @@ var gates = [roles]byte{
 // runtimeFunctions are in every program.
 var runtimeFunctions = [roles]string{
 	roleStatus: "runtime.casgstatus", roleExecute: "runtime.execute", roleFindWork: "runtime.stockFindRunnable",
-	roleIdle: "runtime.stealWork", rolePoll: "runtime.stockNetpoll",
+	roleIdle: "runtime.stealWork", rolePoll: "runtime.stockNetpoll", roleGoexit: "runtime.goexit1",
 	roleSchedule: "runtime.schedule", roleMorestack: "runtime.morestack", roleEmpty: "runtime.publicationBarrier",
 }
 
@@ -144,6 +146,8 @@ func findRole(f unwind.Frame) role {
 		return roleCall
 	case f.File == "sync/atomic/asm.s":
 		return roleAtomic
+	case name == "syscall.Exit":
+		return roleExit
 	case slices.Contains(timerFunctions, name):
 		return roleTimer
 	case name == "internal/sync.(*Mutex).unlockSlow" || name == "sync.(*RWMutex).rUnlockSlow":

@@ -5,6 +5,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/guest/internal/native"
+	"github.com/seedbed-sim/seedbed/guest/internal/testwatch"
 	"github.com/seedbed-sim/seedbed/internal/contract/volume"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -39,6 +40,7 @@ type node struct {
 	system  *native.System // nil until a native program starts
 	end     ending         // of the one before
 	hooks   *unwind.Hooks
+	tests   *testwatch.Watcher
 
 	root     *Root // that is mounted; may be nil
 	sidecars []*sidecarState
@@ -75,7 +77,7 @@ func (n *node) runNode(p *sim.Proc) {
 		if next.program.command != "" {
 			n.end = n.runCommand(next, console)
 		} else {
-			n.process = &process{execution: next, hooks: n.hooks}
+			n.process = &process{execution: next, hooks: n.hooks, tests: n.tests}
 			n.end = n.process.runProgram(m, name, start, console)
 		}
 		n.running = nil

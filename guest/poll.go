@@ -45,13 +45,18 @@ func poll(c call) uint32 {
 	if until > now {
 		c.blocked, c.readings, c.printed = c.turns, 0, 0
 		c.reportAssertOpens()
+		if c.tests != nil && !c.preemptor.policy.HasParked() { // a hold is no pause of the program's own
+			c.tests.Polling.Reset()
+		}
 	}
+	c.isIdle = until > now
 	idled := c.kernel.Wait(until, func() bool {
 		c.kernel.Resume(c.resumeCall)
 		ready := c.writeReadyEvents(subscribed, c.uint32Arg(1))
 		c.put32(3, ready)
 		return ready > 0 || c.memory.read32(c.shared+resumedOffset) != 0
 	})
+	c.isIdle = false
 	if idled {
 		c.idled = c.turns
 	}

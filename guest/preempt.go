@@ -3,7 +3,9 @@ package guest
 import (
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
+	"github.com/seedbed-sim/seedbed/guest/internal/testwatch"
 	"github.com/seedbed-sim/seedbed/guest/internal/wasm"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 )
@@ -18,6 +20,9 @@ type preemptor struct {
 	policy *preemptexec.Scheduler
 	table  *hookTable
 	sites  *siteCache
+
+	schedule *preemptplan.Schedule
+	locks    preemptexec.Locks
 
 	sp         uint32  // in the current hook: the address of the return address, which arguments and results follow
 	timerFired bool    // the next goroutine to become runnable was woken by a timer
@@ -38,34 +43,41 @@ const (
 	goroutineGlobal = 2
 )
 
-// startPreemption enables the hooks if the node has a schedule.
+// startPreemption enables the hooks if the node has a schedule, or if its tests are watched.
 func (g *process) startPreemption() {
-	if g.options.Preemption == nil {
+	node := g.options.Preemption
+	if node == nil && g.tests != nil {
+		node = preemptexec.NewPassiveNode()
+	}
+	if node == nil {
 		return
 	}
 	if g.instance.sites == nil {
 		g.instance.sites = newSiteCache(g.program.image.symbols)
 	}
 	g.preemptor = &preemptor{
-		process: g, policy: g.options.Preemption.StartProcess(g.kernel),
+		process: g, policy: node.StartProcess(g.kernel), schedule: node.Schedule,
 		table: &g.program.image.hookTable, sites: g.instance.sites, pointsLeft: g.instance.executor.pointCounter(),
 	}
 	g.preemptor.updateGate()
+	if g.tests != nil {
+		g.tests.Attach(g.suspend, &g.preemptor.locks)
+	}
 }
 
 func (p *preemptor) updateGate() {
-	if now := p.kernel.Monotonic(); now >= p.windowEnd {
+	if now := p.kernel.Monotonic() - p.skipped; now >= p.windowEnd {
 		p.windowEnd, *p.pointsLeft = now+pointWindow, pointsPerWindow
 	}
 	gate := gateRuntime
-	if p.policy.HasParked() {
+	if p.policy.HasParked() || p.isSettling() {
 		gate |= gateParked
 	}
 	if *p.pointsLeft > 0 {
-		if gate |= gateSync; p.options.Preemption.Schedule.Calls {
+		if gate |= gateSync; p.schedule.Calls {
 			gate |= gateCalls
 		}
-		if p.options.Preemption.Schedule.Releases {
+		if p.schedule.Releases {
 			gate |= gateReleases
 		}
 	}
@@ -81,9 +93,17 @@ func (p *preemptor) handleHook(function int) uint64 {
 	switch p.table.roles[function] {
 	case roleTimer:
 		p.timerFired = p.runningGoroutine() == 0
+		if p.tests != nil {
+			p.tests.Polling.HandleTimer()
+		}
+	case roleExit: // Exit(code int)
+		return p.maybeSettle(int(uint8(p.readWord(1))))
 	case roleStatus: // casgstatus(gp *g, from, to uint32)
 		p.trackStatus(preemptexec.Handle(p.readWord(1)), uint32(p.readWord(2)), uint32(p.readWord(2)>>32))
 	case roleExecute: // execute(gp *g, inheritTime bool)
+		if p.tests != nil && p.tests.HandleSwitch(p.turns) {
+			p.endTests()
+		}
 		defer p.updateGate()
 		return p.maybePark(preemptexec.Handle(p.readWord(1)))
 	case roleFindWork: // findRunnable() (gp *g, inheritTime, tryWakeP bool)
@@ -95,7 +115,7 @@ func (p *preemptor) handleHook(function int) uint64 {
 		now, pollUntil := p.readWord(1), uint64(p.monotonic()+time.Hour)
 		return p.returnWords(now, uint64(p.policy.Resume()), 0, now, pollUntil, 0)
 	case rolePoll: // netpoll(delay int64)
-		p.memory.write64(p.sp+8, uint64(p.policy.LimitWait(time.Duration(p.readWord(1)))))
+		p.memory.write64(p.sp+8, uint64(p.limitWait(time.Duration(p.readWord(1)))))
 	case roleSlowUnlock:
 		return p.maybeObserve(function)
 	default:
@@ -125,6 +145,7 @@ func (p *preemptor) trackStatus(g preemptexec.Handle, from, to uint32) {
 func (p *preemptor) maybePreempt(function int) uint64 {
 	*p.pointsLeft--
 	if *p.pointsLeft == 0 {
+		defer p.locks.Forget()
 		p.updateGate()
 	}
 	caller, entry, hook := p.readWord(0), entryOf(function), &p.program.image.module.Hooks[function]
@@ -139,7 +160,15 @@ func (p *preemptor) maybePreempt(function int) uint64 {
 	if uint64(g) != p.instance.globals[goroutineGlobal].Get() { // on the system stack
 		return wasm.Proceed
 	}
-	if !p.reachPoint(preemptexec.Handle(g), p.sites.findCall(caller, entry), uint32(p.readWord(1))) {
+	site, object := p.sites.findCall(caller, entry), uint32(p.readWord(1))
+	if site != nil && site.UsesLock() {
+		id := p.sites.symbols.ReadID(p.memory, uint64(g))
+		p.locks.Track(preemptexec.Point{ID: int64(id), Site: site, Object: object}, p.table.roles[function] == roleAtomic)
+	}
+	if site != nil && p.tests != nil {
+		p.tests.Polling.Observe(site)
+	}
+	if !p.reachPoint(preemptexec.Handle(g), site, object) {
 		return p.maybeObserve(function)
 	}
 	if p.table.roles[function] == roleAtomic { // the stub has no map of its pointer arguments, but its target has
@@ -153,7 +182,7 @@ func (p *preemptor) maybePreempt(function int) uint64 {
 
 // maybeObserve lets a hooked function run, and asks for its return if that is a switch point.
 func (p *preemptor) maybeObserve(function int) uint64 {
-	if !p.options.Preemption.Schedule.Releases || *p.pointsLeft == 0 || !p.program.image.module.Hooks[function].CanObserve {
+	if !p.schedule.Releases || *p.pointsLeft == 0 || !p.program.image.module.Hooks[function].CanObserve {
 		return wasm.Proceed
 	}
 	caller := p.readWord(0)
@@ -208,7 +237,7 @@ func (p *preemptor) reachPoint(g preemptexec.Handle, site *preemptexec.Site, obj
 	if site == nil {
 		return false
 	}
-	id := p.sites.symbols.ReadRegisters(p.memory, uint64(g)).ID
+	id := p.sites.symbols.ReadID(p.memory, uint64(g))
 	point := preemptexec.Point{Handle: g, ID: int64(id), Site: site, Object: object}
 	if event := p.policy.ClassifyLock(point); event != "" {
 		if stall := p.kernel.ReportStallPoint(event, site.Function); stall > 0 {
@@ -217,11 +246,46 @@ func (p *preemptor) reachPoint(g preemptexec.Handle, site *preemptexec.Site, obj
 		}
 	}
 	made := p.policy.Reach(point)
-	if made != nil && len(p.options.Preemption.Schedule.Switches) > 0 { // a strategy's switches would flood the trace
+	if made != nil && len(p.schedule.Switches) > 0 { // a strategy's switches would flood the trace
 		p.kernel.Emit(preemptplan.NewFact(*made))
 	}
 	return made != nil
 }
+
+// WatchTests implements testwatch.Target.
+func (n *node) WatchTests(w *testwatch.Watcher) { n.tests = w }
+
+// maybeSettle ends only the goroutine that exits, if the others are to settle.
+func (p *preemptor) maybeSettle(code int) uint64 {
+	if p.tests == nil {
+		return wasm.Proceed
+	}
+	p.reportAssertOpens()
+	p.output.flush()
+	if !p.tests.HandleExit(code, p.turns, p.monotonic()) {
+		return wasm.Proceed
+	}
+	p.updateGate()
+	p.instance.globals[contextGlobal].Set(0)
+	return p.jumpTo(p.table.entries[roleGoexit], p.sp)
+}
+
+func (p *preemptor) isSettling() bool { return p.tests != nil && p.tests.Exited }
+
+// limitWait shortens the wait of an idle runtime. A negative wait has no end.
+func (p *preemptor) limitWait(wait time.Duration) time.Duration {
+	wait = p.policy.LimitWait(wait)
+	if wait == 0 || !p.isSettling() {
+		return wait
+	}
+	wait, end := p.tests.LimitWait(wait, p.monotonic())
+	if end {
+		p.endTests()
+	}
+	return wait
+}
+
+func (p *preemptor) endTests() { panic(&kernel.Exit{Code: p.tests.ExitCode}) }
 
 // StallAtEvent suspends the goroutine that is about to lock or to fsync, if it is called from Options.Event.
 func (n *node) StallAtEvent(d time.Duration) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/guest/internal/intrinsic"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/guest/internal/testwatch"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -20,7 +21,8 @@ type process struct {
 	memory   view
 	hooks    *unwind.Hooks // nil unless a replay is inspected
 	scheduler
-	preemptor *preemptor // nil without Options.Preemption
+	preemptor *preemptor         // nil without Options.Preemption and tests
+	tests     *testwatch.Watcher // nil unless package suite runs it
 
 	intrinsicCall intrinsic.Call // here, so that it is not allocated
 

@@ -49,6 +49,8 @@ type scheduler struct {
 	shared   uint32        // the address of the runtime's variable host
 	counted  uint32        // the loop counter's value when it was last read
 	sliceEnd time.Duration // in CPU time
+	skipped  time.Duration // by which polling loops have sped up the clock
+	isIdle   bool          // the runtime waits in poll, with nothing to run
 
 	turns    int64  // so far
 	blocked  int64  // turns when all goroutines were last blocked
@@ -84,6 +86,9 @@ func (g *process) accountForWork() {
 	if g.kernel != nil {
 		g.maybeEnd()
 		g.kernel.Compute(time.Duration(turns) * turnCost)
+		if g.tests != nil && !g.tests.Exited {
+			g.speedUpPolling()
+		}
 		g.kernel.CatchUp()
 		if cpu := g.kernel.CPUTime(); cpu >= g.sliceEnd {
 			g.sliceEnd = cpu + time.Duration(g.kernel.Rand().Uint64()%uint64(longestSlice))
@@ -93,6 +98,14 @@ func (g *process) accountForWork() {
 	}
 	if limit := int64(cmp.Or(g.options.Busy, defaultBusy)) * 1_000_000; g.turns-g.blocked > limit || g.turns-g.idled > neverIdleFactor*limit {
 		g.stopEndless()
+	}
+}
+
+func (g *process) speedUpPolling() {
+	if extra := g.tests.Polling.Advance(g.turns, *g.preemptor.pointsLeft == 0); extra > 0 {
+		before := g.kernel.Monotonic()
+		g.kernel.Compute(time.Duration(extra) * turnCost)
+		g.skipped += g.kernel.Monotonic() - before
 	}
 }
 

@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/deadlock"
 	"github.com/seedbed-sim/seedbed/guest/internal/jit"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 )
 
@@ -31,6 +33,19 @@ func (n *node) Processes() []*kernel.Process {
 		return nil
 	}
 	return n.machine.Processes()
+}
+
+// FindStuckGoroutines returns the goroutines that can never wake. It finds none unless a WebAssembly program runs and is idle.
+func (n *node) FindStuckGoroutines(list unwind.List) []deadlock.Goroutine {
+	p, _ := n.Suspend()
+	if p == nil || !n.process.isIdle || p.IsCollecting(list) {
+		return nil
+	}
+	var locks preemptexec.Locks
+	if n.process.preemptor != nil {
+		locks = n.process.preemptor.locks
+	}
+	return deadlock.Find(p, list, locks, deadlock.Settled)
 }
 
 func (g *process) suspend() *unwind.Process {

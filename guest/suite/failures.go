@@ -39,6 +39,9 @@ func (r *Run) blameEnd() {
 	if named := slices.DeleteFunc(slices.Clone(suspects), func(t *Test) bool { return !crashedIn(crash, t) }); len(named) > 0 {
 		suspects = named
 	}
+	if deadlocked := collect.Filter(suspects, r.isDeadlocked); len(deadlocked) > 0 {
+		suspects = deadlocked
+	}
 	r.orphaned = r.orphaned || len(suspects) == 0 && len(crash) > 0
 	for _, t := range suspects {
 		t.Lines = append(t.Lines, crash...)
@@ -91,6 +94,13 @@ func (r *Run) Unable() []*Test {
 
 // Passed reports whether nothing failed that could have succeeded.
 func (r *Run) Passed() bool {
+	if r.Interrupted {
+		return len(r.early) == 0
+	}
+	return r.testsPassed() && !(r.leaksFail && len(r.leaks) > 0)
+}
+
+func (r *Run) testsPassed() bool {
 	return r.endedWell() && !r.violated || !r.orphaned && len(r.Failed()) == 0 && len(r.Unable()) > 0
 }
 
@@ -100,6 +110,9 @@ const program = "the program"
 func (r *Run) What() string {
 	if failed := r.Failed(); len(failed) > 0 {
 		return failed[0].Name
+	}
+	if r.leaksFail && len(r.leaks) > 0 {
+		return r.leaks[0].Name
 	}
 	return program
 }
@@ -114,8 +127,24 @@ type Failure struct {
 }
 
 // Failures has a Failure for each of Failed, and one for the program if need be. It is empty if the run has passed.
-func (r *Run) Failures() (list []Failure) {
-	if r.Passed() {
+func (r *Run) Failures() []Failure {
+	switch {
+	case r.Interrupted:
+		return r.early
+	case r.leaksFail:
+		return append(r.listTestFailures(), r.leaks...)
+	}
+	return r.listTestFailures()
+}
+
+func (r *Run) describeTest(t *Test) Failure {
+	f := Failure{Name: t.Name}
+	r.describeFailure(&f, t, "", fmt.Sprintf("  seed=%d", r.Seed))
+	return f
+}
+
+func (r *Run) listTestFailures() (list []Failure) {
+	if r.testsPassed() {
 		return nil
 	}
 	why := ""
@@ -124,8 +153,7 @@ func (r *Run) Failures() (list []Failure) {
 	}
 	why += r.suspects
 	for _, t := range r.Failed() {
-		f := Failure{Name: t.Name}
-		r.describeFailure(&f, t, "", fmt.Sprintf("  seed=%d", r.Seed))
+		f := r.describeTest(t)
 		if t.blamed {
 			f.Causes, f.Report, why = append(f.Causes, "end of the program"), f.Report+why, ""
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/deadlock"
 )
 
 // Run is what came of one seed.
@@ -15,6 +16,18 @@ type Run struct {
 	End   guest.Ended
 	Tests []*Test  // in the order in which they ran, subtests among them
 	Lines []string // that were printed, as "go test -v" shows them
+	// Polling is the place of a loop that took most of the run's work to wait for a timer, or "".
+	Polling string
+	// Interrupted means that Suite.Interrupt has cut the run short. Its Failures are those of the tests that had ended.
+	Interrupted bool
+
+	ends      func(t *Test)        // called after each top-level test; may be nil
+	early     []Failure            // of the tests that ended before time was sped up
+	stuck     []deadlock.Goroutine // if a test has deadlocked
+	leaks     []Failure
+	leaksFail bool
+	spedUp    bool // see testwatch.Polling
+	exactTime bool // the run is a repetition without that
 
 	begins  func(test string)
 	current *Test // whom the next line belongs to
@@ -44,6 +57,7 @@ type Test struct {
 	Starts  string // a program that it wanted to start, which no node can
 
 	parent     *Test
+	firstID    uint64   // of the goroutines that were created since a top-level test began
 	paused     bool     // by t.Parallel, and not yet continued
 	violated   bool     // an assertion, in it or in a subtest
 	violations []string // messages of those in itself
@@ -123,6 +137,9 @@ func (r *Run) handleTestEvent(line string) {
 			}
 			t.Outcome, t.Took = outcome, strings.TrimSuffix(took, ")")
 			r.current = t
+			if t.parent == nil && r.ends != nil {
+				r.ends(t)
+			}
 		}
 	}
 	r.Lines, r.shown = append(r.Lines, line), r.current

@@ -41,6 +41,19 @@ type Suite struct {
 	NoPreemption bool
 	// Begins, if set, is told the name of each test that begins, by many runs at once.
 	Begins func(test string)
+	// Polls, if set, is likewise told the place of a loop while it polls without a pause.
+	Polls func(place string)
+	// Fails, if set, may be told of a run's first failed test before the run ends. Its final report can be longer. Runs calls it in the
+	// goroutine of its loop, once all earlier seeds are yielded.
+	Fails func(seed uint64, f Failure)
+	// Leaks makes a test fail if it leaves goroutines that can never wake.
+	Leaks bool
+	// Interrupt, once closed, ends all runs. It may be nil.
+	Interrupt <-chan struct{}
+
+	exactTime    bool   // polling does not speed up time
+	skippedTests int    // that came before the first one in the run that is being shrunk
+	lastTest     string // after which a run stops
 }
 
 const (
@@ -53,7 +66,23 @@ const (
 )
 
 // Run runs the tests with a seed.
-func (s *Suite) Run(seed uint64) *Run { return s.runSchedule(seed, s.drawSchedule(seed), nil, nil) }
+func (s *Suite) Run(seed uint64) *Run {
+	r := s.runSchedule(seed, s.drawSchedule(seed), nil, nil)
+	if !r.spedUp || r.Interrupted || len(r.Failures()) == len(r.early) {
+		return r
+	}
+	// The speedup may have caused a timeout. The two runs are the same until it began.
+	exact := *s
+	exact.exactTime = true
+	if len(r.early) > 0 {
+		exact.Fails = nil
+	}
+	again := exact.runSchedule(seed, s.drawSchedule(seed), nil, nil)
+	if again.Interrupted && len(again.early) < len(r.early) {
+		again.early = r.early
+	}
+	return again
+}
 
 // runSchedule is Run with a given schedule, a log of its switches and a watcher of goroutines. Each may be nil.
 func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *preemptplan.Log, watcher *stacks.Watcher) *Run {
@@ -72,11 +101,12 @@ func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *pr
 	if watcher != nil {
 		watcher.Attach(w)
 	}
-	r := &Run{Seed: seed, begins: s.Begins}
+	r := &Run{Seed: seed, begins: s.Begins, leaksFail: s.Leaks, exactTime: s.exactTime}
 	preemption := preemptexec.NewNode(preemptexec.Config{
 		Schedule: schedule, Seed: seed, Log: log, MayHold: func(time.Duration) bool { return true },
 	})
-	r.isolate = isolateTests(w, seed, preemption)
+	r.isolate = isolateTests(w, seed, s.skippedTests, preemption)
+	tests := s.watchTests(r)
 	ended := false
 	w.Watch(func(s *sim.Step) {
 		if end, ok := s.Payload.(guest.Ended); ok {
@@ -89,13 +119,22 @@ func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *pr
 	o := guest.Options{
 		Args: args, Env: append([]string{"PWD=" + s.Folder, "HOME=/tmp"}, s.Env...), Files: s.Files, Preemption: preemption,
 		StartTime: s.StartTime, Limits: s.Limits, AssertOpened: func(_ *guest.Program, times int) { r.assertOpens = times },
-		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) { r.handleLine(line) },
+		Delay: time.Duration(day), Again: -1, Busy: busy, Line: func(_ sim.Env, line string) {
+			if !tests.Exited {
+				r.handleLine(line)
+			}
+		},
 	}
-	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) { r.handleAssertion(test, hit) })
-	w.Add(s.Program.Nodes(o))
+	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) {
+		if !tests.Exited {
+			r.handleAssertion(test, hit)
+		}
+	})
+	w.Add(attachWatcher(s.Program.Nodes(o), tests))
 	limit := clock.Time(time.Duration(day) + timeout + farewell)
 	for more := true; more && !ended; {
-		more = w.Now() < limit && w.Step()
+		r.Interrupted = r.Interrupted || s.isInterrupted()
+		more = !r.Interrupted && (w.Now() < limit || tests.Exited) && w.Step()
 	}
 	switch v := w.Violation(); {
 	case v != nil:
@@ -108,7 +147,7 @@ func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *pr
 	if preemption != nil {
 		r.cpu = preemption.CPUTime()
 	}
-	r.blameEnd()
+	r.conclude(tests)
 	r.Hash = w.DeepHash()
 	for _, line := range r.Lines {
 		r.Hash = sim.Mix(r.Hash ^ sim.DeepHash(line))
@@ -124,26 +163,46 @@ func (s *Suite) Runs(seeds iter.Seq[uint64], workers int) iter.Seq[*Run] {
 		// A caller that stops early may close the program next, which unmaps the memory of the runs that are still in flight.
 		var running sync.WaitGroup
 		defer running.Wait()
-		var waiting []chan *Run
+		var waiting []pendingRun
 		explained := map[string]bool{}
 		for {
 			for len(waiting) < workers {
 				seed, more := next()
-				if !more {
+				if !more || s.isInterrupted() {
 					break
 				}
-				done := make(chan *Run, 1)
-				waiting = append(waiting, done)
-				running.Go(func() { done <- s.Run(seed) })
+				waiting = append(waiting, s.startRun(seed, &running))
 			}
 			if len(waiting) == 0 {
 				return
 			}
-			r := <-waiting[0]
+			for f := range waiting[0].failed {
+				s.Fails(waiting[0].seed, f)
+			}
+			r := <-waiting[0].done
 			if s.explainHang(r, explained); !yield(r) {
 				return
 			}
 			waiting = waiting[1:]
 		}
 	}
+}
+
+// pendingRun is a run in another goroutine, which never blocks on these channels.
+type pendingRun struct {
+	seed   uint64
+	failed chan Failure // for Suite.Fails; closed when the run ends
+	done   chan *Run
+}
+
+func (s *Suite) startRun(seed uint64, running *sync.WaitGroup) pendingRun {
+	p, worker := pendingRun{seed, make(chan Failure, 1), make(chan *Run, 1)}, *s
+	if s.Fails != nil {
+		worker.Fails = func(_ uint64, f Failure) { p.failed <- f }
+	}
+	running.Go(func() {
+		p.done <- worker.Run(seed)
+		close(p.failed)
+	})
+	return p
 }

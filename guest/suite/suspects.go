@@ -15,7 +15,7 @@ func (r *Run) hangs() bool {
 // explainHang replays a run that hangs, to add the goroutines that matter to its report. It skips a run whose causes are all in
 // explained, so that a hang which many seeds share costs one replay.
 func (s *Suite) explainHang(r *Run, explained map[string]bool) {
-	if !r.hangs() {
+	if r.Interrupted || !r.hangs() {
 		return
 	}
 	known := len(explained)
@@ -27,8 +27,7 @@ func (s *Suite) explainHang(r *Run, explained map[string]bool) {
 	if len(explained) == known {
 		return
 	}
-	quiet, watcher := *s, &stacks.Watcher{}
-	quiet.Begins = nil
+	quiet, watcher := s.prepareRerun(r), &stacks.Watcher{}
 	quiet.runSchedule(r.Seed, s.drawSchedule(r.Seed), nil, watcher)
 	programs := watcher.Programs()
 	for i := range programs {

@@ -64,7 +64,11 @@ func checkAllBugs(t *testing.T, s *Suite) {
 			}
 			found = append(found, f.Name)
 			shrunk := s.ShrinkSchedule(r, f)
-			assert.True(t, slices.ContainsFunc(s.runSchedule(seed, shrunk, nil, nil).Failures(), f.isPartOf), f.Name)
+			rerun := s
+			if schedule := s.drawSchedule(seed); schedule != nil {
+				rerun, _, _ = s.narrowTests(r, f, schedule)
+			}
+			assert.True(t, rerun.runSchedule(seed, shrunk, nil, nil).shows(f), f.Name)
 			if shrunk != nil {
 				assert.Regexp(t, `^[123] switch(es)?(\n  goroutine \d+ .*, at \w+\.go:\d+ in .*)+$`, shrunk.String())
 			}

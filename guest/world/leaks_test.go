@@ -25,7 +25,7 @@ func findLeaks(t *testing.T, server string) string {
 	require.NoError(t, json.Unmarshal(saved, loaded))
 	merged.Merge(loaded)
 	for _, remark := range merged.Remarks() {
-		if remark.Summary == "possible leaks" {
+		if remark.Summary == "possible leaks" || remark.Summary == "goroutine leaks" {
 			assert.False(t, remark.Fails)
 			return remark.Detail
 		}
@@ -36,6 +36,7 @@ func findLeaks(t *testing.T, server string) string {
 func TestLeaksAreReportedWithTheirLine(t *testing.T) {
 	for mode, want := range map[string]string{
 		"goroutine": "goroutines created by main.serveBytes (leaks.go:20), in chan receive at leaks.go:20 (about 120 remain",
+		"orphan":    "(leaks.go:30), in chan send at leaks.go:30 (1 in all",
 		"file":      "files, opened at leaks.go:23 (about 12",
 		"sender":    "(leaks.go:27), in chan send at leaks.go:27 (about 6 remain",
 	} {

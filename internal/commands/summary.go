@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -34,6 +35,10 @@ type packageResult struct {
 	Unmet          []unmetAssertion `json:"unmet_assertions,omitempty"`
 	Gaps           []harness.Remark `json:"gaps,omitempty"` // why runs without a failure are no pass
 	Nondeterminism string           `json:"nondeterminism,omitempty"`
+	Polling        string           `json:"polling,omitempty"` // see suite.Run
+	Interrupted    bool             `json:"interrupted,omitempty"`
+
+	leakCauses []string // of the Leaks of all tests
 }
 
 // testResult sums up the runs of a top-level test, or the failures of the program outside all tests.
@@ -43,6 +48,10 @@ type testResult struct {
 	FailedRuns int           `json:"failed_runs"`
 	Failures   []testFailure `json:"failures,omitempty"` // the first of each cause
 	Starts     string        `json:"starts,omitempty"`   // a program that it tried to start, which no node can
+
+	// Without --leaks, a leak is no failure.
+	LeakingRuns int           `json:"leaking_runs,omitempty"`
+	Leaks       []testFailure `json:"leaks,omitempty"`
 
 	causes map[string]bool // of Failures
 }
@@ -66,8 +75,9 @@ type unmetAssertion struct {
 // maxFailures bounds the failures shown of one test, whose subtests may have other names with each seed.
 const maxFailures = 20
 
-// addRun counts a run, and returns its failures that have a new cause. describe is called only for those.
-func (p *packageResult) addRun(r *suite.Run, describe func(suite.Failure) testFailure) (unseen []testFailure) {
+// addRun counts a run, without its failures and leaks.
+func (p *packageResult) addRun(r *suite.Run) {
+	p.Polling = cmp.Or(p.Polling, r.Polling)
 	p.Runs++
 	for _, t := range r.Tests {
 		if strings.Contains(t.Name, "/") { // a subtest
@@ -85,19 +95,52 @@ func (p *packageResult) addRun(r *suite.Run, describe func(suite.Failure) testFa
 		p.Outcome, p.Unmet = outcomeFail, nil // a failure may have kept tests from running
 		p.FailedRuns++
 	}
-	for _, f := range r.Failures() {
-		test := p.findTest(f.Name)
-		test.Outcome = outcomeFail
-		test.FailedRuns++
-		if len(test.Failures) < maxFailures && slices.ContainsFunc(f.Causes, func(cause string) bool { return !test.causes[cause] }) {
-			failure := describe(f)
-			test.Failures, unseen = append(test.Failures, failure), append(unseen, failure)
-			for _, cause := range f.Causes {
-				test.causes[cause] = true
-			}
+}
+
+// addFailure counts a failure, and calls report if it has a new cause.
+func (p *packageResult) addFailure(f suite.Failure, report func(suite.Failure) testFailure) {
+	test := p.findTest(f.Name)
+	test.Outcome = outcomeFail
+	test.FailedRuns++
+	if test.isNew(f) {
+		test.Failures = append(test.Failures, report(f))
+		for _, cause := range f.Causes {
+			test.causes[cause] = true
 		}
 	}
-	return unseen
+}
+
+func (t *testResult) isNew(f suite.Failure) bool {
+	return len(t.Failures) < maxFailures && slices.ContainsFunc(f.Causes, func(cause string) bool { return !t.causes[cause] })
+}
+
+// addLeak counts a leak that is only a remark. Many tests may share one, so report is called only if it is new in the package.
+func (p *packageResult) addLeak(f suite.Failure, report func(suite.Failure) testFailure) {
+	test := p.findTest(f.Name)
+	test.LeakingRuns++
+	if slices.ContainsFunc(f.Causes, func(cause string) bool { return !slices.Contains(p.leakCauses, cause) }) {
+		test.Leaks = append(test.Leaks, report(f))
+		p.leakCauses = append(p.leakCauses, f.Causes...)
+	}
+}
+
+func (p *packageResult) writeRemarks(w io.Writer) {
+	leaking := 0
+	for _, t := range p.Tests {
+		leaking += min(t.LeakingRuns, 1)
+		if len(t.Leaks) > 0 && p.Runs > 1 {
+			fmt.Fprintf(w, "      %s leaks with %s, such as seed %d\n", t.Name, wording.Plural(t.LeakingRuns, "seed"), t.Leaks[0].Seed)
+		}
+	}
+	if leaking > 0 {
+		fmt.Fprintf(w, "      note: %s left goroutines blocked forever; --leaks makes that a failure\n", wording.Plural(leaking, "test"))
+	}
+	if p.Polling != "" {
+		fmt.Fprintf(w, "      note: a polling loop at %s took most of the CPU time; a sleep or a blocking wait takes none\n", p.Polling)
+	}
+	if p.Interrupted && p.Outcome == outcomeFail {
+		fmt.Fprintln(w, "      interrupted")
+	}
 }
 
 // findTest adds the test if it is new. Tests stay sorted by name, since each seed runs them in another order.
@@ -136,6 +179,8 @@ func (p *packageResult) writeText(w io.Writer) {
 			text += fmt.Sprintf(" (and %d more)", strings.Count(more, "\n")+1)
 		}
 		fmt.Fprintf(w, "FAIL  %s  %s\n", p.Package, text)
+	case p.Interrupted && p.Outcome == outcomeSkip:
+		fmt.Fprintf(w, "?     %s  interrupted after %s (%.1fs)\n", p.Package, runs, p.Seconds)
 	case len(p.Gaps) > 0 && p.Outcome == outcomeSkip:
 		fmt.Fprintf(w, "?     %s  %s, %s (%.1fs)\n", p.Package, runs, p.Gaps[0].Summary, p.Seconds)
 	case len(p.Gaps) > 0:
@@ -158,6 +203,7 @@ func (p *packageResult) writeText(w io.Writer) {
 			fmt.Fprintf(w, "      %s %s\n", t.Name, t.describeStart())
 		}
 	}
+	p.writeRemarks(w)
 	for _, a := range p.Unmet {
 		never := "was never reached"
 		if a.Kind == "Sometimes" {
@@ -178,6 +224,8 @@ func (p *packageResult) toJUnit() junit.Suite {
 	switch {
 	case p.Outcome == outcomeError:
 		whole.Errors = []junit.Problem{{Message: "the tests cannot run", Text: p.Error}}
+	case p.Interrupted && p.Outcome == outcomeSkip:
+		whole.Skipped = &junit.Problem{Message: "interrupted"}
 	case p.Outcome == outcomeSkip:
 		whole.Skipped = &junit.Problem{Message: "no tests"}
 	case p.Nondeterminism != "":
@@ -192,6 +240,9 @@ func (p *packageResult) toJUnit() junit.Suite {
 		c := junit.Case{Name: t.Name, ClassName: p.Package}
 		for _, f := range t.Failures {
 			c.Failures = append(c.Failures, junit.Problem{Message: t.describeFailures(), Text: f.String()})
+		}
+		for _, leak := range t.Leaks {
+			c.Output += leak.String()
 		}
 		if t.Outcome == outcomeSkip {
 			c.Skipped = &junit.Problem{Message: "skipped or interrupted in every run"}

@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,11 +24,9 @@ import (
 	"github.com/seedbed-sim/seedbed/internal/base/calendar"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/base/seeds"
-	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/internal/frontend/cmdline"
 	"github.com/seedbed-sim/seedbed/internal/frontend/junit"
 	"github.com/seedbed-sim/seedbed/internal/host/shortage"
-	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 )
 
 const testHelp = `Run unmodified Go tests on a simulated machine, once per seed. The seed determines the order of tests, goroutine scheduling,
@@ -39,10 +38,14 @@ or two. Arguments after -args go to the tests.
 Most seeds preempt goroutines at locks, channel operations and atomics. Some also hold goroutines and delay timers by up to
 100 ms, as a busy machine does. A failure is shrunk to the switches that it needs, each with its goroutine, file and line.
 
-A test also fails if it violates an assertion of package assert or of the Antithesis SDK.
+A test also fails if it violates an assertion of package assert or of the Antithesis SDK. Goroutines that a test leaves
+blocked forever are reported, and fail it with --leaks.
 
 Exit codes: 0 all tests pass; 1 a test fails, a package does not compile, or the tests checked nothing; 2 wrong usage, no
-package has tests, or the host is out of memory or another resource; 3 one seed gave two different runs.`
+package has tests, or the host is out of memory or another resource; 3 one seed gave two different runs; 130 interrupted
+before any failure.`
+
+const exitInterrupted = 130 // 128 + SIGINT, as shells have it
 
 // testCommand is one invocation of seedbed test.
 type testCommand struct {
@@ -81,12 +84,18 @@ func runTest(args []string, stdout, stderr io.Writer) (code int, err error) {
 		if len(patterns) == 0 {
 			patterns = []string{"."}
 		}
-		results, err := t.testPackages(patterns)
+		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		context.AfterFunc(ctx, stop) // a second interrupt ends the process
+		results, err := t.testPackages(ctx, patterns)
 		if err != nil {
 			return err
 		}
 		for _, r := range results {
 			code = max(code, r.exitCode())
+		}
+		if code == 0 && ctx.Err() != nil {
+			code = exitInterrupted
 		}
 		return t.writeReports(results, stdout)
 	}
@@ -100,6 +109,7 @@ func (t *testCommand) defineFlags(f *pflag.FlagSet) {
 	f.BoolVar(&t.failFast, "failfast", false, "stop at the first seed that fails")
 	f.BoolVar(&t.suite.ExactTimers, "exact-timers", false, "fire no timer late and hold no goroutine, for tests that rely on timing")
 	f.BoolVar(&t.suite.NoPreemption, "no-preemption", false, "switch goroutines only when they block or their time slice ends")
+	f.BoolVar(&t.suite.Leaks, "leaks", false, "fail a test that leaves goroutines blocked forever, instead of only reporting them")
 	f.BoolVar(&t.noShrink, "no-shrink", false, "do not rerun a failure to find the goroutine switches that it needs")
 	f.BoolVar(&t.asJSON, "json", false, "print the results as one JSON object, and the usual output on standard error")
 	f.StringVar(&t.junitFile, "junit", "", "also write the results to this `FILE` as JUnit XML")
@@ -190,8 +200,11 @@ func withTwoDashes(f *pflag.FlagSet, args []string) []string {
 	return args
 }
 
-func (t *testCommand) testPackages(patterns []string) (results []*packageResult, err error) {
-	packages, err := build.Packages(context.Background(), t.build, patterns)
+func (t *testCommand) testPackages(ctx context.Context, patterns []string) (results []*packageResult, err error) {
+	packages, err := build.Packages(ctx, t.build, patterns)
+	if ctx.Err() != nil {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -201,17 +214,24 @@ func (t *testCommand) testPackages(patterns []string) (results []*packageResult,
 		}
 		result, started, err := &packageResult{Package: p.Path, Outcome: outcomeSkip}, time.Now(), p.Err
 		if err == nil && p.Tests {
-			err = t.testPackage(p, result)
+			err = t.testPackage(ctx, p, result)
 		}
 		if lack := shortage.Find(err); lack != nil {
 			return nil, lack
 		}
-		if err != nil {
+		result.Interrupted = ctx.Err() != nil
+		if result.Interrupted && result.Outcome != outcomeFail {
+			result.Outcome = outcomeSkip
+			result.Unmet = nil
+		} else if err != nil {
 			result.Outcome, result.Error = outcomeError, err.Error()
 		}
 		result.Seconds = time.Since(started).Seconds()
 		result.writeText(t.text)
 		results = append(results, result)
+		if result.Interrupted {
+			return results, nil
+		}
 	}
 	if !slices.ContainsFunc(results, func(r *packageResult) bool { return r.Outcome != outcomeSkip }) {
 		return results, t.failSkipped(results)
@@ -250,10 +270,10 @@ func (t *testCommand) writeReports(results []*packageResult, stdout io.Writer) e
 }
 
 // testPackage compiles the tests of one package, and runs them with all seeds.
-func (t *testCommand) testPackage(p build.Package, result *packageResult) error {
+func (t *testCommand) testPackage(ctx context.Context, p build.Package, result *packageResult) error {
 	o := t.build
 	o.Package = p.Path
-	built, err := build.Build(context.Background(), o)
+	built, err := build.Build(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -277,8 +297,9 @@ func (t *testCommand) testPackage(p build.Package, result *packageResult) error 
 			}
 		}
 	}
-	t.runSeeds(p, &s, result, tally)
-	if result.Outcome == outcomePass {
+	s.Interrupt = ctx.Done()
+	(&packageRun{command: t, pkg: p, suite: &s, result: result}).runSeeds(ctx, tally)
+	if result.Outcome == outcomePass && ctx.Err() == nil {
 		t.demandEvidence(result, tally)
 	}
 	return nil
@@ -295,57 +316,6 @@ func (t *testCommand) demandEvidence(result *packageResult, tally *suite.Tally) 
 	default:
 		result.Outcome = outcomeFail
 	}
-}
-
-// runSeeds prints failures as they occur. It ends by rerunning the first failure, or else the first seed, to check determinism.
-func (t *testCommand) runSeeds(p build.Package, s *suite.Suite, result *packageResult, tally *suite.Tally) {
-	progress := t.startProgress(p.Path)
-	defer progress.stop()
-	s.Begins = func(test string) { progress.test.Store(test) }
-	var sample *suite.Run
-	for r := range s.Runs(t.seeds.All(), min(runtime.GOMAXPROCS(0), int(min(t.seeds.Len(), 1<<20)))) {
-		tally.Add(r)
-		if sample == nil || sample.Passed() && !r.Passed() {
-			sample = r
-		}
-		if t.verbose {
-			fmt.Fprintf(t.text, "=== SEED  %d\n%s\n", r.Seed, logline.EscapeCommands(strings.Join(r.Lines, "\n")))
-		}
-		describe := func(f suite.Failure) testFailure { return t.describeFailure(p, s, r, f) }
-		for _, f := range result.addRun(r, describe) {
-			fmt.Fprint(t.text, logline.EscapeCommands(f.String()))
-		}
-		progress.done.Store(int64(result.Runs))
-		progress.failed.Store(int64(result.FailedRuns))
-		if t.failFast && !r.Passed() {
-			break
-		}
-	}
-	if result.Runs > 1 || !sample.Passed() {
-		if again := s.Run(sample.Seed); again.Hash != sample.Hash {
-			result.Outcome = outcomeFail
-			result.Nondeterminism = fmt.Sprintf("seed %d is nondeterministic: its runs have the hashes %x and %x", sample.Seed, sample.Hash, again.Hash)
-		}
-	}
-}
-
-// describeFailure adds the switches that a failure needs, and the command that reproduces it.
-func (t *testCommand) describeFailure(p build.Package, s *suite.Suite, r *suite.Run, f suite.Failure) testFailure {
-	failure := testFailure{Seed: r.Seed, Report: f.Report, Again: t.formatAgain(p, r.Seed)}
-	if calendar.RejectsCertificateDate(f.Report) {
-		failure.Report += "  " + calendar.FormatCertificateHint(s.StartTime, "--start-time") + "\n"
-	}
-	if t.noShrink {
-		return failure
-	}
-	if schedule := s.ShrinkSchedule(r, f); schedule != nil {
-		failure.Switches = schedule.Switches
-		failure.Report += "  preemption: " + strings.ReplaceAll(schedule.String(), "\n", "\n  ") + "\n"
-	}
-	if slices.ContainsFunc(failure.Switches, func(s preemptplan.Switch) bool { return s.Hold > 0 }) {
-		failure.Report += "  if the test means to rely on timing, use --exact-timers\n"
-	}
-	return failure
 }
 
 // formatAgain returns the command that reproduces a run. It runs all tests, since those before a failure affect its random draws.

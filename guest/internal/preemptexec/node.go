@@ -59,6 +59,13 @@ func NewNode(c Config) *Node {
 	return n
 }
 
+// NewPassiveNode returns a node that never switches, for a process whose switch points are only observed.
+func NewPassiveNode() *Node {
+	n := NewNode(Config{Schedule: new(preemptplan.Schedule)})
+	n.isReplay = true
+	return n
+}
+
 // Reseed replaces all later draws.
 func (n *Node) Reseed(seed uint64) {
 	n.draws = sim.NewStream(seed, "switches of "+n.Name, uint64(n.Schedule.Salt))

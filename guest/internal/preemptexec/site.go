@@ -14,8 +14,11 @@ type Site struct {
 	// Return is the site after the operation. It is nil unless that may let other goroutines proceed.
 	Return *Site
 
-	hash   uint64
-	isLock bool
+	hash     uint64
+	isLock   bool
+	isUnlock bool
+	isShared bool // it locks or unlocks for reading
+	isQuery  bool
 }
 
 // NewSite hashes a site.
@@ -26,11 +29,34 @@ func NewSite(s preemptplan.Site) *Site {
 		return site
 	}
 	site.isLock = slices.Contains(lockOps, s.Op)
+	site.isUnlock = slices.Contains(unlockOps, s.Op)
+	site.isShared = s.Op == "sync.RWMutex.RLock" || s.Op == "sync.RWMutex.RUnlock"
+	site.isQuery = isQuery(s.Op)
 	if isRelease(s.Op) {
 		s.After = true
 		site.Return = NewSite(s)
 	}
 	return site
+}
+
+// IsLock reports whether the operation acquires a Mutex or an RWMutex.
+func (s *Site) IsLock() bool { return s.isLock }
+
+// UsesLock reports whether the operation acquires or releases one.
+func (s *Site) UsesLock() bool { return s.isLock || s.isUnlock }
+
+// IsQuery reports whether the operation can tell, without blocking, whether another goroutine or a timer has done something.
+func (s *Site) IsQuery() bool { return s.isQuery }
+
+func isQuery(op string) bool {
+	pkg, _, _ := strings.Cut(op, ".")
+	switch pkg {
+	case "select", "len":
+		return true
+	case "sync", "atomic", "context":
+		return slices.ContainsFunc([]string{".Load", ".CompareAndSwap", ".Try", ".Err"}, func(m string) bool { return strings.Contains(op, m) })
+	}
+	return false
 }
 
 // isRelease accepts no operation that returns a pointer: the garbage collector would not see it during a switch.

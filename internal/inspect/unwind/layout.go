@@ -6,9 +6,9 @@ import "fmt"
 // program's own type descriptors.
 type layout struct {
 	// Of g.
-	stack, sched, status, id, waitReason, stops, parent, creator, waiting uint64
+	stack, sched, status, id, waitReason, stops, parent, creator, waiting, labels uint64
 	// Of sudog, which is a goroutine in the queue of a channel.
-	previous, nextCase, channel uint64
+	previous, nextCase, channel, element uint64
 	// Of hchan.
 	buffered, capacity, senders uint64
 }
@@ -33,8 +33,10 @@ func findLayout(m memory) (l layout, err error) {
 	l.stack, l.sched, l.status, l.id = offset("stack"), offset("sched"), offset("atomicstatus"), offset("goid")
 	l.waitReason, l.stops, l.waiting = offset("waitreason"), offset("trackingSeq"), offset("waiting")
 	l.parent, l.creator = offset("parentGoid"), offset("gopc")
+	l.labels = offset("labels")
 	fields = findFields(m, "waittail", "prev")
 	l.previous, l.nextCase, l.channel = offset("prev"), offset("waitlink"), offset("c")
+	l.element = offset("elem")
 	fields = findFields(m, "dataqsiz", "sendq")
 	l.buffered, l.capacity, l.senders = offset("qcount"), offset("dataqsiz"), offset("sendq")
 	return l, err

@@ -27,3 +27,6 @@ func (t *Table) ReadRegisters(data []byte, g uint64) Registers {
 	m, l := memory(data), &t.layout
 	return Registers{m.read64(g + l.id), m.read64(g + l.sched + schedPC), m.read64(g + l.sched), m.read64(g + l.creator)}
 }
+
+// ReadID reads only the ID of the goroutine at an address.
+func (t *Table) ReadID(data []byte, g uint64) uint64 { return memory(data).read64(g + t.layout.id) }

@@ -46,8 +46,10 @@ const (
 	statusRunnable  = 1
 	statusRunning   = 2
 	statusSyscall   = 3
+	statusWaiting   = 4
 	statusDead      = 6
 	statusPreempted = 9
+	statusLeaked    = 10
 	statusScanning  = 0x1000
 )
 

@@ -21,11 +21,16 @@ type Table struct {
 	count       int    // of functions
 	text        uint64 // the base of program counters
 	bss, bssEnd uint64
+	variables   [2]extent // the data and bss segments, which have all globals with pointers
+	noptrBSSEnd uint64
 	layout      layout
 	waitReasons []string
 
 	mu     sync.Mutex
 	places map[uint64]place // by program counter
+
+	heapOnce   sync.Once
+	heapLayout *heapLayout // nil if the heap cannot be read
 }
 
 // place is what the tables say about a program counter.
@@ -43,7 +48,9 @@ const (
 	functionsWord = 13
 	indexWord     = 16
 	textWord      = 22
+	dataWord      = 26
 	bssWord       = 28
+	noptrBSSWord  = 30
 	typesWord     = 37
 	wordsSearched = 48
 )
@@ -85,6 +92,8 @@ func NewTable(data []byte) (*Table, error) {
 		functions: word(functionsWord), index: word(indexWord), count: int(word(indexWord+1)) - 1,
 		text: word(textWord), bss: word(bssWord), bssEnd: word(bssWord + 1), places: map[uint64]place{},
 	}
+	t.variables = [2]extent{{word(dataWord), word(dataWord + 1)}, {t.bss, t.bssEnd}}
+	t.noptrBSSEnd = word(noptrBSSWord + 1)
 	// The field gofunc moves between releases. It is followed by the end of the pclntab, and by a slice with one text section.
 	for i := uint64(typesWord); i < wordsSearched && t.funcdata == 0; i++ {
 		if word(i) > t.functions && word(i+1) > word(i) && word(i+3) == 1 && word(i+4) == 1 {

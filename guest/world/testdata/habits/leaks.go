@@ -17,13 +17,16 @@ func serveBytes(mode string) {
 			return
 		}
 		if mode == "goroutine" || mode == "pool" && served < 64 {
-			go func() { <-make(chan int) }()
+			go func() { <-requests }()
 		}
 		if mode == "file" || mode == "pool" && served < 64 {
 			f, _ := os.Open("/etc/hosts")
 			openFiles = append(openFiles, f)
 		}
 		if mode == "sender" && served%20 == 19 || mode == "producers" && served >= 20 && served < 23 {
+			go func() { replies <- 1 }()
+		}
+		if mode == "orphan" && served == 5 {
 			go func() { make(chan int) <- 1 }()
 		}
 		if mode == "sleeper" {
@@ -43,3 +46,6 @@ func sendBytes(address string) {
 		time.Sleep(100 * time.Millisecond)
 	}
 }
+
+// These stay reachable, so only their growth gives their waiters away.
+var requests, replies = make(chan int), make(chan int)

@@ -77,8 +77,15 @@ func (w *Watcher) reportGoroutines(p *process) {
 		case len(f.abandoned) >= minAbandoned && slices.Min(f.abandoned) < slices.Max(f.abandoned): // a pool starts all at once
 			trend = growing
 		}
-		w.record(fmt.Sprintf("%s: goroutines created by %s", w.describe(p.node), f.createdBy), trend, counts, f.waits.findWinner())
+		w.record(w.nameFamily(p, f.createdBy), trend, counts, f.waits.findWinner())
 	}
+}
+
+func (w *Watcher) nameFamily(p *process, createdBy unwind.Frame) string {
+	if createdBy.Function == "" {
+		return w.describe(p.node) + ": the main goroutine"
+	}
+	return fmt.Sprintf("%s: goroutines created by %s", w.describe(p.node), createdBy)
 }
 
 // family describes the live goroutines of one go statement, without those from the start of the process.

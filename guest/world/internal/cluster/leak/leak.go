@@ -1,5 +1,6 @@
 // Package leak finds goroutines and descriptors that accumulate as a program serves requests. It only reads the state of machines, so
 // it never changes a run. Its result is a remark and no violation: within one run, a pool that has yet to fill looks the same.
+// A second remark lists the goroutines that can never wake.
 package leak
 
 import (
@@ -7,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/deadlock"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
@@ -19,6 +21,7 @@ const sampleInterval = time.Second
 type target interface {
 	unwind.Target
 	Processes() []*kernel.Process
+	FindStuckGoroutines(list unwind.List) []deadlock.Goroutine
 }
 
 // Watcher samples the processes of one run.
@@ -57,6 +60,7 @@ func (w *Watcher) Finish(healthy []sim.NodeID) {
 	w.takeSample()
 	for _, p := range w.processes {
 		if slices.Contains(healthy, p.node) {
+			w.reportStuck(p)
 			w.reportGoroutines(p)
 			w.reportDescriptors(p)
 		}

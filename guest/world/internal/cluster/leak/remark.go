@@ -39,12 +39,17 @@ func (w *Watcher) record(subject string, t trend, held series, site string) {
 	}
 }
 
-// Review returns the remark on a sweep's leaks, if it has any.
-func Review(t *harness.Tally) []harness.Remark {
+// Review returns the remarks on a sweep's leaks, if it has any.
+func Review(t *harness.Tally) []harness.Remark { return append(reviewStuck(t), reviewGrowth(t)...) }
+
+func reviewGrowth(t *harness.Tally) []harness.Remark {
 	var lines strings.Builder
 	for _, name := range t.Counts() {
 		subject, ok := strings.CutPrefix(name, growingProcesses)
 		if !ok || t.Total(name)*maxSeedsPerGrowth < t.Valid {
+			continue
+		}
+		if t.Total(stuckGoroutines+subject+findSite(t, subject)) > 0 { // reviewStuck has it as a certainty
 			continue
 		}
 		held := t.Total(growingResources+subject) / t.Total(name)
