@@ -104,7 +104,7 @@ func TestServiceErrorsHavePositions(t *testing.T) {
 		"snik: {}":                        `line 4: services.snik: there is no kind "snik"`,
 		"sink:\n    nodes: 4":             `line 5: services.sink.nodes: "4" is not a whole number from 1 to 3`,
 		"sink:\n    linger: 2m":           "line 5: services.sink.linger: is longer than a minute",
-		"sink: {node: 1}":                 "unknown field; the fields here are nodes, modes, linger, kind, faults",
+		"sink: {node: 1}":                 "unknown field; the fields here are nodes, modes, linger, aliases, kind, faults",
 		"sink: {modes: [quick]}":          `services.sink.modes[0]: "quick" is not one of fast, slow`,
 		"n: {kind: sink}":                 "services.n: the host name n1 is taken",
 		"sink: {faults: {with: [pause]}}": "pause never strikes a service of the kind sink",
