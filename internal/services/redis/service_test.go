@@ -32,7 +32,6 @@ var (
 
 func skipWithoutServer(t *testing.T) {
 	t.Helper()
-	testtier.Long(t)
 	if _, err := guest.OpenCommand("redis-server"); err != nil {
 		t.Skip("it needs native programs and Debian's redis-server")
 	}
@@ -69,29 +68,37 @@ func during(fromSecond, untilSecond int, f nemesis.Fault) nemesis.Event {
 	return nemesis.Event{At: time.Duration(fromSecond) * time.Second, Until: time.Duration(untilSecond) * time.Second, Fault: f}
 }
 
-func TestClientsSeeTheConfiguredServer(t *testing.T) { runCase(t, seeded, "configuration") }
+func TestClientsSeeTheConfiguredServer(t *testing.T) {
+	testtier.Long(t)
+	runCase(t, seeded, "configuration")
+}
 
 func TestAWriteWithoutAReplyHasEitherOutcome(t *testing.T) {
+	testtier.Long(t)
 	runCase(t, seeded, "lost_replies 3", during(0, 9, redis.LostReply{Target: proxy}))
 	runCase(t, seeded, "lost_replies", during(0, 9, redis.LostReply{Target: proxy, Drop: true}))
 }
 
 func TestASlowWriteIsOvertaken(t *testing.T) {
+	testtier.Long(t)
 	runCase(t, seeded, "slow_write", during(0, 9, redis.SlowWrite{Target: proxy, By: 2 * time.Second}))
 }
 
 func TestBlockedAndSubscribedClientsAreKilled(t *testing.T) {
+	testtier.Long(t)
 	kill := redis.KillClient{Target: proxy, Pick: 3}
 	runCase(t, seeded, "killed", nemesis.Event{At: time.Second, Fault: kill}, nemesis.Event{At: 2 * time.Second, Fault: kill})
 }
 
 func TestTheDefaultsAreDurable(t *testing.T) {
+	testtier.Long(t)
 	crash := during(1, 2, nemesis.LoseUnsynced{Crash: nemesis.Crash{Target: server}})
 	runCase(t, seeded, "survives_crash written", crash)
 	runCase(t, "{init: seed, settings: {appendonly: no}}", "survives_crash", crash)
 }
 
 func TestATornLogDamagesNoValue(t *testing.T) {
+	testtier.Long(t)
 	var crashes []nemesis.Event
 	for at := time.Duration(0); at < 16*time.Second; at += time.Second {
 		torn := nemesis.TornWrite{Crash: nemesis.Crash{Target: server, Sync: sim.InsideSync, AnySync: true}}
@@ -101,6 +108,7 @@ func TestATornLogDamagesNoValue(t *testing.T) {
 }
 
 func TestAFailoverLosesAnAcknowledgedWrite(t *testing.T) {
+	testtier.Long(t)
 	const replicated = seeded + "\n    replicas: 1"
 	faults := []nemesis.Event{during(1, 8, redis.SentinelFailover{Target: proxy}), during(8, 15, redis.LostReply{Target: proxy})}
 	first := runCase(t, replicated, "failover", faults...)
@@ -124,6 +132,7 @@ func TestWrongFieldsAreRefused(t *testing.T) {
 }
 
 func TestSetupErrorsHaveTheirPlaceAndTheServersMessage(t *testing.T) {
+	testtier.Long(t)
 	skipWithoutServer(t)
 	for fields, want := range map[string]string{
 		"init: broken.redis":          `init: broken.redis:3: "ERR value is not an integer or out of range"$`,
