@@ -28,7 +28,9 @@ func (r *run) suggestCommands(in Input, events []Event) (list []report.Command) 
 	}
 	const margin = 100 * time.Millisecond
 	focus := r.endAt
-	if e := findBest(Doomed, DiskError, Loss, Goroutines); e != nil {
+	if i := slices.IndexFunc(events, func(e Event) bool { return e.decisive }); i >= 0 {
+		focus = events[i].At
+	} else if e := findBest(Doomed, DiskError, Loss, Goroutines); e != nil {
 		focus = e.At
 	} else if e := findBest(Log); e != nil && e.priority == essential {
 		focus = e.At

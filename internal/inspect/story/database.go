@@ -184,14 +184,24 @@ func (r *run) proposeOvertaking(calls []*storeCall, late *transaction) []Event {
 		}
 		events := []Event{r.describeCall(read, likely, "it sees a later write before "+commit.formatPlace()+" is answered")}
 		next := collect.Find(calls, func(c *storeCall) bool {
-			return c.Template == read.Template && c.request.From == read.request.From && c.request.Step > commit.answerStep()
+			return c.Template == read.Template && c.request.From == read.request.From && !c.Failed && !c.isUnanswered() &&
+				c.request.Step > max(commit.answerStep(), read.request.Step)
 		})
 		if next != nil {
+			events[0].decisive = !slices.ContainsFunc(write.Arguments, next.mentions)
 			events = append(events, r.describeCall(next, likely, "its first such read after that commit"))
 		}
 		return events
 	}
 	return nil
+}
+
+// omitAftermath drops routine events if a call explains the violation, which a check may confirm only minutes later.
+func omitAftermath(events, calls []Event) []Event {
+	cause := collect.Find(calls, func(e Event) bool { return e.decisive })
+	return slices.DeleteFunc(events, func(e Event) bool {
+		return cause.decisive && (e.priority == background || e.Step > cause.Step && e.priority < likely)
+	})
 }
 
 // findOvertakingRead returns nil if there is none. Reads and writes are matched by their values.

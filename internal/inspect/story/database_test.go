@@ -83,6 +83,8 @@ func TestALateCommitIsToldWithTheReadThatPassedIt(t *testing.T) {
 		"conn 3 txn 3: select outbox 16 → 170; it sees a later write before conn 1 txn 1 is answered",
 		"conn 3 txn 5: select outbox 170 → none; its first such read after that commit",
 	}, r.tellCalls())
+	exits := []Event{{Step: 5, priority: plausible}, {Step: 500, priority: plausible}}
+	assert.Equal(t, []Event{exits[0]}, omitAftermath(exits, r.proposeCalls()))
 }
 
 func TestALostCommitIsToldWithItsRetry(t *testing.T) {

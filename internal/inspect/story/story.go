@@ -70,6 +70,7 @@ type Event struct {
 	priority priority
 	order    int  // among the events of one step
 	panics   bool // it is a violation by a panic
+	decisive bool // it is the read at which a cursor has passed the row of the violation
 }
 
 // priority decides which events are kept when not all fit.
@@ -115,16 +116,19 @@ func Tell(in Input) (*Story, error) {
 			}
 		}
 	}
+	calls := r.proposeCalls()
 	focus := r.end
 	if in.Chance != nil && in.Chance.Jump != nil {
 		focus = in.Chance.Jump.Step
+	} else if i := slices.IndexFunc(calls, func(e Event) bool { return e.decisive }); i >= 0 {
+		focus = calls[i].Step
 	} else if len(s.Suspects) > 0 {
 		focus = s.Suspects[0].Since.Step
 	}
 	files := r.proposeFileEvents()
 	events := slices.Concat(r.proposeFaults(focus), r.proposeExits(), r.proposeDeaths(), files, r.proposeLogLines(s.Unusual, files),
 		r.proposeSwitches(), proposeGoroutines(s.Suspects), r.proposeRequests(), r.proposeJump(in.Chance), r.proposeViolation())
-	events = slices.Concat(r.proposeCalls(), events, r.proposeObjectRequests())
+	events = slices.Concat(calls, omitAftermath(events, calls), r.proposeObjectRequests())
 	s.Events = selectEvents(append(events, r.proposeCitedSteps(in.Trace)...), s.countFreeLines())
 	if in.Source != "" {
 		s.Commands = r.suggestCommands(in, s.Events)

@@ -83,39 +83,40 @@ func convertToText(types *pgtype.Map, t *pgtype.Type, raw []byte) (text []byte) 
 
 // resultSet collects the rows of a statement.
 type resultSet struct {
-	count  int
-	shown  []string
-	values []string
+	count       int
+	first, last []datum
+	values      []string
 }
 
 func (r *resultSet) addRow(types *pgtype.Map, p *portal, m message) {
-	const maxShown = 3
-	r.count++
 	var row pgproto3.DataRow
-	if len(r.values) >= dbcall.MaxValues || row.Decode(m.body()) != nil {
-		return
-	}
-	var tuple []datum
+	_ = row.Decode(m.body())
+	r.last = nil
 	for i, raw := range row.Values {
 		var oid uint32
 		if i < len(p.columns) {
 			oid = p.columns[i].DataTypeOID
 		}
-		tuple = append(tuple, decodeDatum(types, oid, chooseFormat(p.resultFormats, i), raw))
-		r.values = append(r.values, tuple[i].text)
+		r.last = append(r.last, decodeDatum(types, oid, chooseFormat(p.resultFormats, i), raw))
+		if len(r.values) < dbcall.MaxValues {
+			r.values = append(r.values, r.last[i].text)
+		}
 	}
-	if len(r.shown) < maxShown {
-		r.shown = append(r.shown, formatTuple(tuple))
+	if r.count == 0 {
+		r.first = r.last
 	}
+	r.count++
 }
 
 // describe returns the outcome of a statement with a tag such as "INSERT 0 1" or "COMMIT".
 func (r *resultSet) describe(tag string) string {
 	switch affected, err := strconv.Atoi(tag[strings.LastIndexByte(tag, ' ')+1:]); {
-	case r.count > len(r.shown):
-		return fmt.Sprintf("%s: %s, …", wording.Plural(r.count, "row"), strings.Join(r.shown, ", "))
-	case r.count > 0:
-		return strings.Join(r.shown, ", ")
+	case r.count > 2:
+		return fmt.Sprintf("%d rows: %s … %s", r.count, formatTuple(r.first), formatTuple(r.last))
+	case r.count == 2:
+		return formatTuple(r.first) + ", " + formatTuple(r.last)
+	case r.count == 1:
+		return formatTuple(r.first)
 	case err == nil:
 		return wording.Plural(affected, "row")
 	}

@@ -2,7 +2,6 @@ package redis
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,15 +24,9 @@ type Command struct {
 	Wrote bool
 }
 
+// String omits the numbers, since views show those of package wire, which counts all connections of a run.
 func (c Command) String() string {
-	return fmt.Sprintf("%s: %s: %s", formatPlace(c.Connection, c.Transaction), c.formatRequest(), cmp.Or(c.Reply, c.Error, "no answer"))
-}
-
-func formatPlace(connection, transaction int) string {
-	if transaction == 0 {
-		return fmt.Sprintf("connection %d", connection)
-	}
-	return fmt.Sprintf("connection %d, transaction %d", connection, transaction)
+	return c.formatRequest() + " → " + cmp.Or(c.Reply, c.Error, "no answer")
 }
 
 // formatRequest writes the command as it would be typed into redis-cli.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/nemesis"
 	"github.com/seedbed-sim/seedbed/sim"
 )
@@ -18,9 +19,17 @@ type Disrupted struct {
 
 func (d Disrupted) String() string {
 	if d.Command == "" {
-		return formatPlace(d.Connection, d.Transaction) + ": " + d.Effect
+		return d.Effect
 	}
-	return formatPlace(d.Connection, d.Transaction) + ": " + d.Command + ": " + d.Effect
+	return d.Command + ": " + d.Effect
+}
+
+// ProxyEvent returns the form that a trace stores.
+func (d Disrupted) ProxyEvent() event.Proxy {
+	if d.Command == "" {
+		return event.Proxy{}
+	}
+	return event.Proxy{Client: d.Client, Effect: d.Effect}
 }
 
 func (c *cluster) reportDisruption(command Command, effect string) {

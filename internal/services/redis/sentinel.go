@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seedbed-sim/seedbed/internal/inspect/event"
 	"github.com/seedbed-sim/seedbed/internal/services/realserver"
 	"github.com/seedbed-sim/seedbed/netsim"
 	"github.com/seedbed-sim/seedbed/sim"
@@ -35,6 +36,8 @@ const (
 type Promoted struct{ Server sim.NodeID }
 
 func (p Promoted) String() string { return fmt.Sprintf("the replica %v is promoted", p.Server) }
+
+func (Promoted) ProxyEvent() event.Proxy { return event.Proxy{Failover: true} }
 
 // endpoint is the address of a server or Sentinel, and the proxy's port that leads there.
 type endpoint struct {
