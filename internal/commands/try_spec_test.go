@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/seedbed-sim/seedbed/cli"
+	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
 	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
@@ -66,6 +67,29 @@ func TestTryTellsWhichSabotagesASpecNotices(t *testing.T) {
 				assert.Contains(t, out.String(), line)
 			}
 		})
+	}
+}
+
+func TestTrySabotagesTheProgramsOfADatabase(t *testing.T) {
+	testtier.Nightly(t)
+	if _, err := guest.OpenCommand("redis-server"); err != nil {
+		t.Skip("it needs native programs and Redis")
+	}
+	const worker = `for id in 1 2 3 4 5 6; do echo sadd jobs $id; sleep 0.1; echo sadd done $id; sleep 1; done | redis-cli -h redis; sleep 9999`
+	const spec = "command: sh ./worker.sh\nnodes: 1\nrecovery: 8s\nfaults: {time: 6s}\nservices: {redis: {%s}}"
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("worker.sh", []byte(worker), 0o600))
+	for fields, want := range map[string]string{
+		"pipelines: [{from: {key: jobs}, to: {key: done}}]": `noticed by eventually "every record takes effect"`,
+		"": "not noticed; add",
+	} {
+		require.NoError(t, os.WriteFile("seedbed.yaml", fmt.Appendf(nil, spec, fields), 0o600))
+		var out strings.Builder
+		_, err := runTry([]string{"seedbed.yaml"}, &out, &out)
+		require.NoError(t, err)
+		for _, sabotage := range []string{"wiped: ", "frozen for good: ", "unreachable for good: "} {
+			assert.Contains(t, out.String(), sabotage+want)
+		}
 	}
 }
 
