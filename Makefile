@@ -104,7 +104,7 @@ stories:
 benchmarks-run:
 	$(GO) test ./scenarios/... ./checkers ./sim ./guest ./wal ./netsim -run '^$$' -bench . -benchtime 1x -skip 'Gossip/.*/nodes=1000000'
 	$(GO) run ./tools/bench -turns 1 overhead edit
-	$(native) $(GO) run ./tools/bench -turns 1 -native-seeds 20 native native-sweeps
+	$(native) $(GO) run ./tools/bench -turns 1 -native-seeds 20 native native-sweeps outbox
 
 # Known vulnerabilities in dependencies. Without a network, VULNDB may name a copy of the database: file:///DIRECTORY.
 VULNDB ?= https://vuln.go.dev
@@ -154,6 +154,7 @@ SOUND += $(patsubst %,realworld/s3/%.yaml,fixed sdks gocloud litestream)
 # The examples with native programs, which need linux/amd64 and the packages of .ci/tools; the second list those of ".ci/tools nightly".
 NATIVE         := $(patsubst %,realworld/%/seedbed.yaml,redis postgres sqlite)
 NATIVE_NIGHTLY := $(patsubst %,realworld/%/seedbed.yaml,zookeeper python rust)
+OUTBOX         := realworld/outbox/outbox.yaml
 ifeq ($(shell uname -sm),Linux x86_64)
 native =
 else
@@ -173,9 +174,10 @@ examples:
 	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(filter-out $(LARGE),$(SOUND))
 	$(GO) run ./tools/cross -here -seeds 5 -plans 100 $(FOUND)
 	$(native) $(GO) run ./tools/cross -here -sound -seeds 3 -plans 100 $(NATIVE)
+	$(native) $(GO) run ./tools/cross -here -sound -seeds 2 -plans 100 $(OUTBOX)
 all-examples: examples durability realworld/rust/server
 	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(LARGE) $(ETCD)
-	$(native) $(GO) run ./tools/cross -here -sound -seeds 10 -plans 100 $(NATIVE) $(NATIVE_NIGHTLY)
+	$(native) $(GO) run ./tools/cross -here -sound -seeds 10 -plans 100 $(NATIVE) $(OUTBOX) $(NATIVE_NIGHTLY)
 
 # With an unsafe setting, each native example loses a write, which is shrunk and explained. ONLY=REGEXP selects some.
 .PHONY: durability
