@@ -21,6 +21,7 @@ const (
 	gateCalls
 	gateIntrinsics
 	gateReleases
+	gateTests
 )
 
 // role is what a function means to the host.
@@ -50,7 +51,7 @@ const (
 var gates = [roles]byte{
 	roleSync: gateSync, roleAtomic: gateSync, roleCall: gateCalls, roleSlowUnlock: gateReleases,
 	roleTimer: gateRuntime, roleStatus: gateRuntime, roleExecute: gateRuntime, roleExit: gateRuntime,
-	roleFindWork: gateParked, roleIdle: gateParked, rolePoll: gateParked,
+	roleFindWork: gateParked, roleIdle: gateParked, rolePoll: gateParked | gateTests,
 	roleIntrinsic: gateIntrinsics,
 }
 

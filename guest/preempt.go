@@ -70,6 +70,9 @@ func (p *preemptor) updateGate() {
 		p.windowEnd, *p.pointsLeft = now+pointWindow, pointsPerWindow
 	}
 	gate := gateRuntime
+	if p.tests != nil {
+		gate |= gateTests
+	}
 	if p.policy.HasParked() || p.isSettling() {
 		gate |= gateParked
 	}
@@ -101,9 +104,7 @@ func (p *preemptor) handleHook(function int) uint64 {
 	case roleStatus: // casgstatus(gp *g, from, to uint32)
 		p.trackStatus(preemptexec.Handle(p.readWord(1)), uint32(p.readWord(2)), uint32(p.readWord(2)>>32))
 	case roleExecute: // execute(gp *g, inheritTime bool)
-		if p.tests != nil && p.tests.HandleSwitch(p.turns) {
-			p.endTests()
-		}
+		p.maybeEndTests()
 		defer p.updateGate()
 		return p.maybePark(preemptexec.Handle(p.readWord(1)))
 	case roleFindWork: // findRunnable() (gp *g, inheritTime, tryWakeP bool)
@@ -115,6 +116,7 @@ func (p *preemptor) handleHook(function int) uint64 {
 		now, pollUntil := p.readWord(1), uint64(p.monotonic()+time.Hour)
 		return p.returnWords(now, uint64(p.policy.Resume()), 0, now, pollUntil, 0)
 	case rolePoll: // netpoll(delay int64)
+		p.maybeEndTests() // a ticker that nobody reads can keep the scheduler busy by itself
 		p.memory.write64(p.sp+8, uint64(p.limitWait(time.Duration(p.readWord(1)))))
 	case roleSlowUnlock:
 		return p.maybeObserve(function)
@@ -274,7 +276,9 @@ func (p *preemptor) isSettling() bool { return p.tests != nil && p.tests.Exited 
 
 // limitWait shortens the wait of an idle runtime. A negative wait has no end.
 func (p *preemptor) limitWait(wait time.Duration) time.Duration {
-	wait = p.policy.LimitWait(wait)
+	if p.policy.HasParked() {
+		wait = p.policy.LimitWait(wait)
+	}
 	if wait == 0 || !p.isSettling() {
 		return wait
 	}
@@ -283,6 +287,12 @@ func (p *preemptor) limitWait(wait time.Duration) time.Duration {
 		p.endTests()
 	}
 	return wait
+}
+
+func (p *preemptor) maybeEndTests() {
+	if p.tests != nil && p.runningGoroutine() == 0 && p.tests.HandleSwitch(p.turns) {
+		p.endTests()
+	}
 }
 
 func (p *preemptor) endTests() { panic(&kernel.Exit{Code: p.tests.ExitCode}) }

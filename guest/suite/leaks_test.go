@@ -2,7 +2,9 @@ package suite
 
 import (
 	"os"
+	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -29,6 +31,7 @@ func TestWatchedRuns(t *testing.T) {
 		{"Healthy", checkNoLeaks},
 		{"CrashAfterExit", checkNoLeaks},
 		{"Hang", checkEarlyDeadlock},
+		{"UnreadTicker", checkBusyScheduler},
 		{"Poll", checkPolling},
 		{"Compute", checkSpeedupFailsNothing},
 		{"Workers|StoreAfter", checkReleases},
@@ -63,6 +66,15 @@ func checkNoLeaks(t *testing.T, s *Suite) {
 // The timeout is a year, so this returns only if the deadlock is detected.
 func checkEarlyDeadlock(t *testing.T, s *Suite) {
 	assert.Regexp(t, `TestHangBesideTicker \(unfinished\).*\n +deadlock: .*\n.*sync.Mutex.Lock in stuck.TestHang`, s.Run(1).Report())
+}
+
+// In a module for Go 1.22 or older, a ticker fires although no goroutine waits for it.
+func checkBusyScheduler(t *testing.T, s *Suite) {
+	if !strings.HasPrefix(runtime.Version(), "go1.26") {
+		t.Skip("this release of Go may lack the setting")
+	}
+	s.Env = []string{"GODEBUG=asynctimerchan=1"}
+	assert.Contains(t, s.Run(1).Report(), "deadlock: ")
 }
 
 func checkPolling(t *testing.T, s *Suite) {

@@ -62,7 +62,7 @@ func (w *Watcher) FindHighestID() uint64 {
 	return w.suspend().FindHighestID(w.list)
 }
 
-// HandleSwitch is called when the scheduler has chosen a goroutine, and none runs. It reports whether to end the process.
+// HandleSwitch is called when the scheduler chooses a goroutine, and none runs. It reports whether to end the process.
 func (w *Watcher) HandleSwitch(work int64) (end bool) {
 	if work < w.nextSearch {
 		return false

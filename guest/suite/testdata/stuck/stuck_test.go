@@ -165,3 +165,8 @@ func TestStoreAfter(t *testing.T) {
 func TestFailsAlways(t *testing.T) { t.Error("as planned") }
 
 func TestNeverEnds(t *testing.T) { tick() }
+
+func TestUnreadTicker(t *testing.T) {
+	time.NewTicker(time.Nanosecond)
+	lockedMutex().Lock()
+}
