@@ -174,7 +174,7 @@ func containsWord(text, word string) bool {
 // reader's next attempts. This is how a cursor passes a row.
 func (r *run) proposeOvertaking(calls []*storeCall, late *transaction) []Event {
 	commit := late.last()
-	if !commit.Commits || commit.Failed || commit.isUnanswered() && commit.fault == "" {
+	if !commit.Commits || commit.Failed || commit.isUnanswered() {
 		return nil
 	}
 	for _, write := range late.calls {
@@ -182,7 +182,7 @@ func (r *run) proposeOvertaking(calls []*storeCall, late *transaction) []Event {
 		if read == nil {
 			continue
 		}
-		events := []Event{r.describeCall(read, likely, "it sees a later write before "+commit.formatPlace()+" is answered")}
+		events := []Event{r.describeCall(read, likely, "it sees a later write, but not that of "+commit.formatPlace())}
 		next := collect.Find(calls, func(c *storeCall) bool {
 			return c.Template == read.Template && c.request.From == read.request.From && !c.Failed && !c.isUnanswered() &&
 				c.request.Step > max(commit.answerStep(), read.request.Step)

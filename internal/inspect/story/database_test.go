@@ -80,7 +80,7 @@ func TestALateCommitIsToldWithTheReadThatPassedIt(t *testing.T) {
 	assert.Equal(t, []string{
 		"conn 1 txn 1: insert outbox 17 → ok",
 		"conn 1 txn 1: commit → ok at 0.800s; fault: delayed",
-		"conn 3 txn 3: select outbox 16 → 170; it sees a later write before conn 1 txn 1 is answered",
+		"conn 3 txn 3: select outbox 16 → 170; it sees a later write, but not that of conn 1 txn 1",
 		"conn 3 txn 5: select outbox 170 → none; its first such read after that commit",
 	}, r.tellCalls())
 	exits := []Event{{Step: 5, priority: plausible}, {Step: 500, priority: plausible}}
