@@ -33,7 +33,7 @@ var (
 	redis    = server{name: "redis", title: "Redis", operation: "request", count: 10_000, stop: syscall.SIGTERM}
 	postgres = server{name: "postgres", title: "PostgreSQL", operation: "transaction", count: 1000, hasSetup: true, stop: syscall.SIGQUIT}
 
-	nativeTopics = []topic{nativeCostTopic(redis, postgres), nativeSweepTopic(redis, postgres)}
+	nativeTopics = []topic{nativeCostTopic(redis, postgres), nativeSweepTopic(redis, postgres), outboxTopic}
 )
 
 const (
