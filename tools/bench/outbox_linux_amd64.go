@@ -16,33 +16,36 @@ var outboxTopic = topic{
 	},
 }
 
-// prepareOutbox measures whole commands, so start-up and the server's processes count.
+// prepareOutbox counts the server's processes and its boot. It subtracts the command's own start-up, which a sweep pays only once.
 func prepareOutbox(ctx context.Context, b *bench) (turn func(sample) error, err error) {
 	const seeds = 5
 	seedbed, err := b.buildCommand(ctx)
 	if err != nil {
 		return nil, err
 	}
-	addSeed := func(into sample, seed int) error {
-		printed, cost, err := workspace{dir: "."}.measureCommand(ctx, seedbed, "run", "realworld/outbox/outbox.yaml", "--json", fmt.Sprint("--seed=", seed))
+	runSeed := func(seed int, flag string) ([]byte, usage, error) {
+		return workspace{dir: "."}.measureCommand(ctx, seedbed, "run", "realworld/outbox/outbox.yaml", fmt.Sprint("--seed=", seed), flag)
+	}
+	_, _, err = runSeed(1, "--until-step=1") // fills the cache
+	return func(into sample) error {
+		_, startup, err := runSeed(1, "--until-step=1")
 		if err != nil {
 			return err
 		}
-		var result struct {
-			Virtual float64 `json:"virtual_seconds"`
+		for seed := 1; seed <= seeds; seed++ {
+			printed, cost, err := runSeed(seed, "--json")
+			if err != nil {
+				return err
+			}
+			var result struct {
+				Virtual float64 `json:"virtual_seconds"`
+			}
+			if err := json.Unmarshal(printed, &result); err != nil {
+				return fmt.Errorf("the result of the outbox's seed %d: %w", seed, err)
+			}
+			into["outbox CPU"] += float64(cost.cpu-startup.cpu) / seeds
+			into["outbox virtual"] += result.Virtual * float64(time.Second) / seeds
 		}
-		if err := json.Unmarshal(printed, &result); err != nil {
-			return fmt.Errorf("the result of the outbox's seed %d: %w", seed, err)
-		}
-		into["outbox CPU"] += float64(cost.cpu) / seeds
-		into["outbox virtual"] += result.Virtual * float64(time.Second) / seeds
 		return nil
-	}
-	err = addSeed(sample{}, 1) // fills the cache
-	return func(into sample) (err error) {
-		for seed := 1; seed <= seeds && err == nil; seed++ {
-			err = addSeed(into, seed)
-		}
-		return err
 	}, err
 }
