@@ -14,9 +14,11 @@ import (
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/internal/host/cache"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
 )
 
 func TestWatchedRuns(t *testing.T) {
+	testtier.Long(t)
 	built, err := build.Build(t.Context(), build.Options{Package: "./testdata/stuck", Tests: true, Stderr: os.Stderr})
 	require.NoError(t, err)
 	program, err := guest.Open(built.File, cache.Cache{Dir: cache.Dir()}.Path(cache.MachineCode))

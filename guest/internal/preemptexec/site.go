@@ -8,6 +8,9 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
+// GoStatement is the Op of a site that starts a goroutine.
+const GoStatement = "a go statement"
+
 // Site is a preemptplan.Site with its hash.
 type Site struct {
 	preemptplan.Site
@@ -64,7 +67,7 @@ func isRelease(op string) bool {
 	pkg, _, _ := strings.Cut(op, ".")
 	method := op[strings.LastIndexByte(op, '.')+1:]
 	switch pkg {
-	case "a send", "a receive", "select", "close", "a go statement":
+	case "a send", "a receive", "select", "close", GoStatement:
 		return true
 	case "sync":
 		return slices.Contains([]string{"Unlock", "RUnlock", "Add", "Done", "Go", "Signal", "Broadcast", "Do", "Put", "Store", "Delete"}, method)

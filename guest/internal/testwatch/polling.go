@@ -11,6 +11,7 @@ import (
 const (
 	windowWork     = 2_000_000
 	pollsPerWindow = 1000
+	maxStarts      = 8 // of goroutines in a window at normal speed; a loop that starts more is a stress test
 	graceWindows   = 2
 	speedupStep    = 4
 	maxSpeedup     = 1024
@@ -25,7 +26,7 @@ type Polling struct {
 	SpedUp   bool // time has been, at some point
 
 	windowStart, work int64
-	polls             int               // in the window
+	polls, starts     int               // in the window
 	site              *preemptexec.Site // of the window's latest query, or else of a lock
 	stretch           stretch
 	waited            map[*preemptexec.Site]int64 // the work of the stretches during which a timer fired
@@ -42,6 +43,9 @@ type stretch struct {
 
 // Observe counts a switch point.
 func (p *Polling) Observe(site *preemptexec.Site) {
+	if site.Op == preemptexec.GoStatement {
+		p.starts++
+	}
 	if !site.IsQuery() && !site.IsLock() {
 		return
 	}
@@ -65,8 +69,9 @@ func (p *Polling) Advance(work int64, saturated bool) (extra int64) {
 func (p *Polling) endWindow(saturated bool) {
 	s, polled := p.stretch, p.polls >= pollsPerWindow || saturated && p.stretch.windows > 0
 	s.site = cmp.Or(p.site, s.site)
+	isStressTest := s.speedup == 0 && p.starts > maxStarts
 	p.Reset()
-	if !polled {
+	if !polled || isStressTest {
 		return
 	}
 	s.windows++
@@ -84,7 +89,7 @@ func (p *Polling) endWindow(saturated bool) {
 // Reset ends the stretch, and begins a window.
 func (p *Polling) Reset() {
 	p.windowStart = p.work
-	p.polls = 0
+	p.polls, p.starts = 0, 0
 	p.site = nil
 	p.stretch = stretch{}
 }
