@@ -153,8 +153,9 @@ SOUND += $(patsubst %,realworld/s3/%.yaml,fixed sdks gocloud litestream)
 
 # The examples with native programs, which need linux/amd64 and the packages of .ci/tools; the second list those of ".ci/tools nightly".
 NATIVE         := $(patsubst %,realworld/%/seedbed.yaml,redis postgres sqlite)
-NATIVE_NIGHTLY := $(patsubst %,realworld/%/seedbed.yaml,zookeeper python rust)
 OUTBOX         := realworld/outbox/outbox.yaml
+NATIVE_NIGHTLY := $(patsubst %,realworld/%/seedbed.yaml,zookeeper python rust mariadb postgres/cdc postgres/river redis/asynq)
+NATIVE_NIGHTLY += $(wildcard realworld/postgres/isolation/*.yaml)
 ifeq ($(shell uname -sm),Linux x86_64)
 native =
 else
@@ -179,7 +180,7 @@ all-examples: examples durability realworld/rust/server
 	$(GO) run ./tools/cross -here -sound -seeds 5 -plans 100 $(LARGE) $(ETCD)
 	$(native) $(GO) run ./tools/cross -here -sound -seeds 10 -plans 100 $(NATIVE) $(OUTBOX) $(NATIVE_NIGHTLY)
 
-# With an unsafe setting, each native example loses a write, which is shrunk and explained. ONLY=REGEXP selects some.
+# With an unsafe setting, each native example shows its bug, which is shrunk and explained. ONLY=REGEXP selects some.
 .PHONY: durability
 durability:
 	$(native) .ci/durability '$(ONLY)'

@@ -4,8 +4,10 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"log"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -28,7 +30,12 @@ const (
 )
 
 func main() {
-	pool, err := pgxpool.New(context.Background(), "host=n1 user=postgres sslmode=disable connect_timeout=5 pool_max_conns=10")
+	host := flag.String("host", "n1", "the server")
+	isolation := flag.String("isolation", "serializable", "read-committed, repeatable-read or serializable")
+	flag.Parse()
+	level := pgx.TxIsoLevel(strings.ReplaceAll(*isolation, "-", " "))
+
+	pool, err := pgxpool.New(context.Background(), "host="+*host+" user=postgres sslmode=disable connect_timeout=5 pool_max_conns=10")
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -45,7 +52,7 @@ func main() {
 		case "put":
 			_, err = conn.Exec(ctx, putKey, op.Key, op.Value)
 		case "txn":
-			result.Values, err = runTransaction(ctx, conn, op.Steps)
+			result.Values, err = runTransaction(ctx, conn, level, op.Steps)
 		default:
 			err = errors.ErrUnsupported
 		}
@@ -54,9 +61,9 @@ func main() {
 }
 
 // runTransaction returns the list that each of its reads found.
-func runTransaction(ctx context.Context, conn *pgxpool.Conn, steps []sdk.Step) ([]string, error) {
+func runTransaction(ctx context.Context, conn *pgxpool.Conn, level pgx.TxIsoLevel, steps []sdk.Step) ([]string, error) {
 	var lists []string
-	err := pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: pgx.Serializable}, func(tx pgx.Tx) error {
+	err := pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: level}, func(tx pgx.Tx) error {
 		for _, step := range steps {
 			if step.Kind == "append" {
 				if _, err := tx.Exec(ctx, appendList, step.Key, step.Value); err != nil {
