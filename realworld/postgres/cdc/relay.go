@@ -29,7 +29,7 @@ type relay struct {
 }
 
 func runRelay(acknowledgeFirst bool) {
-	view := redis.NewClient(&redis.Options{Addr: os.Getenv("REDIS_ADDR")})
+	view := redis.NewClient(&redis.Options{Addr: os.Getenv("REDIS_ADDR"), MaxRetries: -1}) // the next session retries
 	for {
 		r := relay{view: view, acknowledgeFirst: acknowledgeFirst}
 		log.Print(r.followSlot())
