@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/gosched"
+	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/guest/internal/linux"
 	"github.com/seedbed-sim/seedbed/guest/internal/native"
 	"github.com/seedbed-sim/seedbed/guest/internal/native/backtrace"
+	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
 	"github.com/seedbed-sim/seedbed/internal/contract/nativehook"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
@@ -60,6 +63,36 @@ func (n *node) watchCommand(e *execution, c *native.Command) {
 	}
 	c.Crashed = func(crash native.Crash) { n.reportCrash(e, crash) }
 	c.CallSite = n.findNativeCallSite
+	c.Exiting = func() {
+		if n.hooks != nil && e.sidecar == "" {
+			n.hooks.NativeExit()
+		}
+	}
+	c.AttachRuntime = func(k *kernel.Process) native.GoRuntime {
+		p := &gosched.Process{Kernel: k, ReadMemory: n.system.ReadCallerMemory, FindSite: n.findNativeSite}
+		if k == e.kernel { // a switch names no process
+			p.Node = e.options.Preemption
+		}
+		return p
+	}
+}
+
+// findNativeSite names a switch point as siteCache does.
+func (n *node) findNativeSite(l gosched.Location) *preemptexec.Site {
+	op := l.Cause
+	if op == "" {
+		frames := convertStack(n.system.LocateInCaller(l.Callee))
+		called := frames[len(frames)-1]
+		op = cmp.Or(statements[called.Function], shortName(called))
+	}
+	site := newSite(op, convertStack(n.system.LocateInCaller(l.PC))).Site
+	site.After = l.After
+	return preemptexec.NewSite(site)
+}
+
+// WriteCore implements unwind.NativeTarget.
+func (n *node) WriteCore(thread int, file string) (unwind.Core, error) {
+	return n.system.WriteCore(thread, file)
 }
 
 // reportChildPanic is called when a process exits after its program has printed a panic. Ended tells that of the first process.

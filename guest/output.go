@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/guest/internal/racelog"
 	"github.com/seedbed-sim/seedbed/internal/inspect/logline"
 )
 
@@ -31,6 +32,7 @@ type execution struct {
 	printed int64  // bytes, without a pause
 	last    string // the latest line
 	why     string // the program said that it dies: of a panic, or a fatal error
+	races   racelog.Scanner
 }
 
 // connectStreams describes the process to start, apart from its memory. console may be nil.
@@ -112,6 +114,11 @@ func (e *execution) emitLine(line string) {
 	}
 	if e.options.Line != nil {
 		e.options.Line(e.kernel.Env, line)
+	}
+	if e.program.IsNative() {
+		if race, found := e.races.Scan(line); found {
+			e.kernel.Emit(race)
+		}
 	}
 	e.kernel.ReportEvent("log", line)
 }

@@ -3,6 +3,7 @@ package guest
 import (
 	"time"
 
+	"github.com/seedbed-sim/seedbed/guest/internal/gosched"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
 	"github.com/seedbed-sim/seedbed/guest/internal/testwatch"
@@ -241,17 +242,7 @@ func (p *preemptor) reachPoint(g preemptexec.Handle, site *preemptexec.Site, obj
 	}
 	id := p.sites.symbols.ReadID(p.memory, uint64(g))
 	point := preemptexec.Point{Handle: g, ID: int64(id), Site: site, Object: object}
-	if event := p.policy.ClassifyLock(point); event != "" {
-		if stall := p.kernel.ReportStallPoint(event, site.Function); stall > 0 {
-			p.kernel.Emit(preemptplan.NewFact(p.policy.Stall(point, stall)))
-			return true
-		}
-	}
-	made := p.policy.Reach(point)
-	if made != nil && len(p.schedule.Switches) > 0 { // a strategy's switches would flood the trace
-		p.kernel.Emit(preemptplan.NewFact(*made))
-	}
-	return made != nil
+	return gosched.Reach(p.kernel, p.schedule, p.policy, point)
 }
 
 // WatchTests implements testwatch.Target.

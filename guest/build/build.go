@@ -34,6 +34,7 @@ type Options struct {
 	Ldflags string    // flags for the linker, of which only -X has an effect
 	Tests   bool      // build the program that runs the package's tests, as "go test -c" does
 	Native  bool      // build an executable for linux/amd64, with cgo, instead of WebAssembly
+	Race    bool      // build with the race detector, which implies Native
 	Stderr  io.Writer // gets what the go command reports while it works, such as downloads; nil: nobody
 
 	// Counters, unless nil, instrument the program for code coverage.
@@ -95,7 +96,7 @@ func (p *preparation) build(ctx context.Context, file string) (_ *Program, err e
 		}
 		name := filepath.Base(p.main.ImportPath)
 		if p.native {
-			key = append(key, " native"...)
+			key = fmt.Append(key, " native", p.race)
 		} else {
 			name += ".wasm"
 		}
@@ -216,7 +217,7 @@ type preparation struct {
 	releaseTags, toolTags []string
 	ldflags               []string
 	tests                 bool
-	native                bool
+	native, race          bool
 	counters              *codecover.Counters
 
 	packages   []*listed
@@ -239,9 +240,10 @@ func startBuild(ctx context.Context, o Options) (*toolchain, error) {
 func (t *toolchain) prepareBuild(ctx context.Context, options Options) (_ *preparation, err error) {
 	p := &preparation{toolchain: t, tags: t.goflags.chooseTags(options.Tags), tests: options.Tests, ports: map[string]*port{}}
 	p.counters = options.Counters
-	p.native = options.Native
+	p.native = options.Native || options.Race
+	p.race = options.Race
 	if p.native {
-		if err := t.enableCgo(ctx); err != nil {
+		if err := t.enableCgo(ctx, p.race); err != nil {
 			return nil, err
 		}
 	}

@@ -17,9 +17,9 @@ import (
 )
 
 // library has the files that are added to the standard library, in folders named like its packages: those of _library for all programs,
-// and those of _testing for tests.
+// and those of _testing for tests. Native programs get only those of _native.
 //
-//go:embed _library _testing
+//go:embed _library _testing _native
 var library embed.FS
 
 // instead marks a function of ours that stands in the place of one of the release. The release's own stays, under a name that

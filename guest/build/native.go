@@ -2,6 +2,7 @@ package build
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -9,7 +10,7 @@ import (
 )
 
 // enableCgo has packages listed with their C code. Programs that have none need no C compiler.
-func (t *toolchain) enableCgo(ctx context.Context) error {
+func (t *toolchain) enableCgo(ctx context.Context, race bool) error {
 	out, err := t.runGo(ctx, "env", "CC")
 	if err != nil {
 		return err
@@ -19,6 +20,14 @@ func (t *toolchain) enableCgo(ctx context.Context) error {
 	if _, err := exec.LookPath(compiler); err != nil {
 		t.missingCompiler = compiler
 	}
+	if !race {
+		return nil
+	}
+	if t.missingCompiler != "" {
+		return fmt.Errorf("the race detector needs cgo, and the C compiler %s is not on the PATH: install it, or set CC", compiler)
+	}
+	t.goflags.passed = append(t.goflags.passed, "-race") // it also selects files
+	t.env = append(t.env, t.goflags.variable())
 	return nil
 }
 
@@ -28,14 +37,58 @@ func (p *preparation) compileNatively(ctx context.Context, file string) error {
 	compiler := *p.toolchain
 	user := slices.IndexFunc(p.packages, func(l *listed) bool { return !l.Standard && len(l.CgoFiles) > 0 })
 	switch {
-	case user < 0 && !p.dependsOnCgoTag(ctx):
+	case user < 0 && !p.race && !p.dependsOnCgoTag(ctx):
 		compiler.env = append(slices.Clip(p.env), "CGO_ENABLED=0")
 	case user >= 0 && p.missingCompiler != "":
 		return fmt.Errorf("%s uses cgo, and the C compiler %s is not on the PATH: install it, or set CC", p.packages[user].path(), p.missingCompiler)
 	}
+	flags, err := p.prepareNativeFlags()
+	if err != nil {
+		return err
+	}
 	command, mode := p.chooseCommand()
-	_, err := compiler.runGo(ctx, command, slices.Concat(p.tagFlags(), p.ldflags, mode, []string{"-trimpath", "-o", file, p.path})...)
+	_, err = compiler.runGo(ctx, command, slices.Concat(p.tagFlags(), flags, mode, []string{"-trimpath", "-o", file, p.path})...)
 	return err
+}
+
+// prepareNativeFlags returns the flags that add switch points and, except to tests, what a debugger needs to show variables.
+func (p *preparation) prepareNativeFlags() ([]string, error) {
+	flags := slices.Clone(p.ldflags)
+	if !p.tests {
+		for i := range flags {
+			flags[i] += " -w=false -compressdwarf=false"
+		}
+	}
+	overlay, err := p.overlayNativeLibrary()
+	if unknown, ok := errors.AsType[*ReleaseError](err); ok {
+		p.warn(fmt.Sprintf("warning: goroutines get no switch points, because %s lacks %s; set GOTOOLCHAIN=%s\n",
+			p.release, unknown.Missing, recommendedToolchain))
+		return flags, nil
+	}
+	for _, l := range p.packages {
+		if gcflags := p.chooseNativeCompilerFlags(l); gcflags != "" {
+			flags = append(flags, "-gcflags="+l.path()+"="+gcflags)
+		}
+	}
+	return append(flags, "-overlay="+overlay), err
+}
+
+func (p *preparation) chooseNativeCompilerFlags(l *listed) string {
+	const (
+		callAtomics = "-d=ssa/intrinsics/off" // or they would bypass their wrappers
+		hookCalls   = " -d=maymorestack=runtime.seedbedEnterFunction"
+		keepLocals  = " -N -l"
+	)
+	switch {
+	case l.Standard:
+	case l.isOwn() && p.tests:
+		return callAtomics + hookCalls
+	case l.isOwn():
+		return callAtomics + hookCalls + keepLocals
+	case slices.Contains(l.Imports, "sync/atomic"):
+		return callAtomics
+	}
+	return ""
 }
 
 // dependsOnCgoTag reports whether a program without C code of its own would differ without cgo, as with plugins, -race or files

@@ -21,6 +21,11 @@ func Packages(ctx context.Context, o Options, patterns []string) ([]Package, err
 		return nil, err
 	}
 	defer t.cache.unpin()
+	if o.Native || o.Race {
+		if err := t.enableCgo(ctx, o.Race); err != nil {
+			return nil, err
+		}
+	}
 	matched, err := t.matchPackages(ctx, patterns, tagFlags(t.goflags.chooseTags(o.Tags)))
 	if err != nil {
 		return nil, err

@@ -34,6 +34,10 @@ func (p *preparation) patchLibrary(o *overlay) error {
 	if err := p.renameGOOS(o); err != nil {
 		return err
 	}
+	return p.applyPatches(o, patches)
+}
+
+func (p *preparation) applyPatches(o *overlay, patches []patch) error {
 	for _, patch := range patches {
 		source, err := p.readReleaseFile(o, patch.file)
 		if err != nil {

@@ -53,7 +53,7 @@ var tuningVariables = []string{"GOGC", "GOMAXPROCS", "GOMEMLIMIT"}
 
 // makeRecordKey covers all that a build depends on besides its input files. It returns nil if the build cannot be reused.
 func (t *toolchain) makeRecordKey(o Options) []byte {
-	if o.Native { // C headers and libraries are unknown inputs, so the go command decides what is up to date
+	if o.Native || o.Race { // C headers and libraries are unknown inputs, so the go command decides what is up to date
 		return nil
 	}
 	key := identifyExecutable()

@@ -124,6 +124,7 @@ type Failure struct {
 	// the program ended.
 	Causes []string
 	Report string // in the form of "go test"
+	Races  []Race
 }
 
 // Failures has a Failure for each of Failed, and one for the program if need be. It is empty if the run has passed.
@@ -167,12 +168,15 @@ func (r *Run) listTestFailures() (list []Failure) {
 	if r.violated && r.orphaned && r.crashReport() == nil {
 		headline = "the program violated an assertion outside all tests"
 	}
+	if len(r.earlyRaces) > 0 {
+		headline = "the program has a data race before its first test"
+	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "--- FAIL: %s  seed=%d\n", headline, r.Seed)
 	for _, line := range r.Lines {
 		fmt.Fprintf(&b, "    %s\n", line)
 	}
-	return append(list, Failure{program, []string{headline}, b.String() + why})
+	return append(list, Failure{Name: program, Causes: append([]string{headline}, r.earlyRaces...), Report: b.String() + why})
 }
 
 // describeFailure adds a test and its failed subtests to a failure.
@@ -183,6 +187,7 @@ func (r *Run) describeFailure(f *Failure, t *Test, indent, also string) {
 		fmt.Fprintf(&b, "%s%s\n", indent, line)
 	}
 	f.Report += b.String()
+	f.addRaces(t.races)
 	for _, message := range t.violations {
 		f.Causes = append(f.Causes, t.Name+": "+message)
 	}

@@ -46,6 +46,10 @@ type Run struct {
 	held     map[assertion]bool
 	violated bool // an assertion was
 	orphaned bool // an assertion was violated, or the program crashed, outside all tests
+
+	earlyRaces  []string // summaries of those before the first test
+	settling    bool     // native tests have asked to exit
+	nativeLeaks []deadlock.Goroutine
 }
 
 // Test is a test or a subtest.
@@ -61,6 +65,7 @@ type Test struct {
 	paused     bool     // by t.Parallel, and not yet continued
 	violated   bool     // an assertion, in it or in a subtest
 	violations []string // messages of those in itself
+	races      []Race   // which are among the violations
 	blamed     bool     // the program ended during the test, which is or may be the cause
 }
 
@@ -103,6 +108,9 @@ func (r *Run) handleTestEvent(line string) {
 		} else if r.current != nil {
 			r.current.topLevel().Starts = program
 		}
+		return
+	case "GOROUTINE", "SETTLING", "LEAKED":
+		r.handleLeakEvent(what, name)
 		return
 	case "MUTED":
 		r.muted = true

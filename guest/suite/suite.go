@@ -16,6 +16,7 @@ import (
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
 	"github.com/seedbed-sim/seedbed/guest/internal/preemptexec"
+	"github.com/seedbed-sim/seedbed/guest/internal/racelog"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/internal/inspect/stacks"
 	"github.com/seedbed-sim/seedbed/netsim"
@@ -54,6 +55,9 @@ type Suite struct {
 	exactTime    bool   // polling does not speed up time
 	skippedTests int    // that came before the first one in the run that is being shrunk
 	lastTest     string // after which a run stops
+
+	root         *guest.Root // nil unless the program is native
+	detectsRaces bool
 }
 
 const (
@@ -113,6 +117,7 @@ func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *pr
 			r.End, ended = end, true
 		}
 	})
+	sim.On(w, func(_ *sim.Step, race racelog.Race) { r.handleRace(race) })
 	timeout := cmp.Or(s.Timeout, year)
 	args := append([]string{s.Name, "-test.v=test2json", "-test.paniconexit0", "-test.timeout=" + timeout.String()}, s.Args...)
 	day := sim.NewStream(seed, "time of day").At(0) % uint64(24*time.Hour)
@@ -125,6 +130,7 @@ func (s *Suite) runSchedule(seed uint64, schedule *preemptplan.Schedule, log *pr
 			}
 		},
 	}
+	s.configureNative(&o)
 	assertions.Listen(s.Program, &o, func(_ sim.Env, test string, hit assertions.Hit) {
 		if !tests.Exited {
 			r.handleAssertion(test, hit)

@@ -27,7 +27,11 @@ func (s *Suite) drawSchedule(seed uint64) *preemptplan.Schedule {
 	if s.NoPreemption {
 		return nil
 	}
-	return preemptplan.Space{Share: preemptedShare, ExactTimers: s.ExactTimers}.Draw(seed)
+	schedule := preemptplan.Space{Share: preemptedShare, ExactTimers: s.ExactTimers}.Draw(seed)
+	if s.detectsRaces {
+		return favourOverlap(schedule, seed)
+	}
+	return schedule
 }
 
 // isolateTests returns the function that gives the next test fresh random draws and budgets. Otherwise a failure would

@@ -48,6 +48,7 @@ func attachWatcher(newNode func(sim.NodeID) sim.Node, w *testwatch.Watcher) func
 func (r *Run) conclude(w *testwatch.Watcher) {
 	r.ends = nil // it would keep the world alive
 	r.spedUp = w.Polling.SpedUp
+	r.adoptNativeLeaks(w)
 	r.adoptEnd(w)
 	r.blameEnd()
 	if w.Exited {

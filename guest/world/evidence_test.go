@@ -33,7 +33,7 @@ var declarations = map[string]string{
 
 // withoutEvidence lists the other fields, by the reason why they need no evidence of their own.
 var withoutEvidence = map[string]string{
-	`"all programs run" fails unless it takes effect`: "program module tags ldflags args env files after ready command native root image user workdir",
+	`"all programs run" fails unless it takes effect`: "program module tags ldflags args env files after ready command native race root image user workdir",
 	"it bounds or excuses, and claims no coverage":    "memory limits restart independent_nodes allow_panics tolerates rollback recovery grace_period",
 	"the simulation applies it, whatever programs do": "filesystem faults start_time srv",
 	"it only adds a route to a target with evidence":  "forward aliases",

@@ -22,6 +22,8 @@ type Process struct {
 	Command Words `yaml:"command"`
 	// Native builds the Go program for linux/amd64, with cgo and os/exec, instead of for WebAssembly.
 	Native *bool `yaml:"native"`
+	// Race builds the Go program natively with the race detector, whose reports are violations.
+	Race *bool `yaml:"race"`
 	// Root is a directory of the host with the node's files. By default, native programs see the host's system directories.
 	Root string `yaml:"root"`
 	// Image is a container image, in place of Root: an OCI layout, an archive of "docker save" or a registry reference. It has the
@@ -77,6 +79,7 @@ func processFields() []field {
 	return []field{
 		optional("command", "A Linux program with its arguments, in place of program: from the node's PATH, or ./FILE beside this file.", commandForm()),
 		optional("native", "Builds the Go program as a Linux executable, with cgo and os/exec.", flagForm()),
+		optional("race", "Builds the Go program natively with the race detector. A data race is a finding.", flagForm()),
 		optional("root", "A directory with the node's files. Default: the host's system directories.", textForm("./rootfs")),
 		optional("image", "A container image, in place of root: ./LAYOUT, ./ARCHIVE.tar or NAME:TAG. Its entrypoint is the default command.", textForm("./app.tar")),
 		optional("user", "The user who runs the program: NAME, UID or UID:GID. Default: root.", textForm("postgres")),
@@ -120,6 +123,7 @@ func withProcess(f form) form {
 // inherit fills the empty fields, except for Command, which is inherited as a program is.
 func (p Process) inherit(outer Process) Process {
 	p.Native = cmp.Or(p.Native, outer.Native)
+	p.Race = cmp.Or(p.Race, outer.Race)
 	if p.Root+p.Image == "" {
 		p.Root, p.Image = outer.Root, outer.Image
 	}
@@ -134,10 +138,14 @@ func (p Process) inherit(outer Process) Process {
 
 func (p Process) hasCommand() bool { return len(p.Command) > 0 }
 
-func (p Process) isNative() bool { return p.hasCommand() || p.Native != nil && *p.Native }
+func (p Process) isNative() bool {
+	return p.hasCommand() || p.detectsRaces() || p.Native != nil && *p.Native
+}
+
+func (p Process) detectsRaces() bool { return p.Race != nil && *p.Race }
 
 func (p Process) isEmpty() bool {
-	return !p.hasCommand() && p.Native == nil && p.Root+p.Image+p.User+p.Workdir == "" && p.Setup == nil && p.Sidecars == nil
+	return !p.hasCommand() && p.Native == nil && p.Race == nil && p.Root+p.Image+p.User+p.Workdir == "" && p.Setup == nil && p.Sidecars == nil
 }
 
 // runsNativeCode is isNative for the whole machine.
@@ -194,6 +202,7 @@ func (r *resolver) applyProcess(cmd *cluster.Command, g *group, v Version) {
 	cmd.Workdir = v.Workdir
 	cmd.FindField = func(name string) string { return r.findField(v.prefixes, name) }
 	cmd.Source.Native = v.isNative()
+	cmd.Source.Race = v.detectsRaces()
 	if v.hasCommand() {
 		cmd.Source = executable.Source{Command: v.Command[0], Native: true}
 		cmd.Fields.Program = cmd.FindField("command")
@@ -217,7 +226,7 @@ func (r *resolver) applyProcess(cmd *cluster.Command, g *group, v Version) {
 func (r *resolver) resolveSidecar(cmd *cluster.Command, g *group, v Version, s Sidecar, field string) *cluster.Command {
 	sidecar := r.resolveCommand(g, Version{
 		Program: s.Program, Args: s.Args, Env: merged(v.Env, s.Env),
-		Process:  s.process().inherit(Process{Root: v.Root, Image: v.Image, User: v.User, Workdir: cmp.Or(cmd.Workdir, v.pickWorkdir("/"))}),
+		Process:  s.process().inherit(Process{Race: v.Race, Root: v.Root, Image: v.Image, User: v.User, Workdir: cmp.Or(cmd.Workdir, v.pickWorkdir("/"))}),
 		prefixes: slices.Concat([]string{field + "."}, v.prefixes),
 	})
 	sidecar.Fields.Program = field
@@ -308,6 +317,10 @@ func (r *resolver) checkProcess(d declaration) error {
 		return r.ErrorAt(d.prefix+"command", "is empty; for example: command: %s", commandForm().Example)
 	case d.hasCommand() && d.Native != nil && !*d.Native:
 		return r.ErrorAt(d.prefix+"native", "a command always runs natively; remove this")
+	case d.hasCommand() && d.detectsRaces():
+		return r.ErrorAt(d.prefix+"race", "seedbed does not build a command; name its main package with program, or remove this")
+	case d.detectsRaces() && d.Native != nil && !*d.Native:
+		return r.ErrorAt(d.prefix+"native", "the race detector needs a native program; remove this, or race")
 	case d.Workdir != "" && !path.IsAbs(d.Workdir):
 		return r.ErrorAt(d.prefix+"workdir", "%q is not an absolute path on the node; for example: workdir: /data", d.Workdir)
 	case d.hasCommand():
@@ -346,15 +359,15 @@ func (r *resolver) warnOfProcesses() (list []error) {
 		}
 	}
 	commands := r.cluster.ListCommands()
-	if !slices.ContainsFunc(commands, func(cmd *cluster.Command) bool { return cmd.Source.Command == "" }) {
-		for _, field := range []string{"module", "tags", "ldflags"} {
+	if !slices.ContainsFunc(commands, (*cluster.Command).IsGoProgram) {
+		for _, field := range []string{"module", "tags", "ldflags", "race"} {
 			if r.Lines[field] != 0 {
 				list = append(list, r.ErrorAt(field, "it applies to Go programs, and the spec has only commands; remove it"))
 			}
 		}
 	}
-	if slices.ContainsFunc(commands, (*cluster.Command).IsNative) {
-		const reason = "it does not apply to native programs, whose threads may switch or stall at any system call"
+	if slices.ContainsFunc(commands, func(cmd *cluster.Command) bool { return !cmd.IsGoProgram() }) {
+		const reason = "it does not apply to commands, whose threads may switch or stall at any system call"
 		if r.Faults.NoPreemption {
 			list = append(list, r.ErrorAt("faults.no_preemption", reason))
 		}

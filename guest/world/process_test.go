@@ -334,7 +334,7 @@ func TestFieldsThatNativeProgramsIgnoreGetAWarning(t *testing.T) {
 		"setup: a && b":                 "setup: && is passed on literally",
 		"sidecars: {a: 'b {nmae}'}":     "sidecars.a: {nmae} is passed on literally",
 		"tags: fast":                    "tags: it applies to Go programs",
-		"faults: {no_preemption: true}": "no_preemption: it does not apply to native programs",
+		"faults: {no_preemption: true}": "no_preemption: it does not apply to commands",
 	} {
 		assert.Regexp(t, want, fmt.Sprint(mustResolve(mustReadText(t, "command: sh\nnodes: 1\n"+fields)).warnings()))
 	}

@@ -33,7 +33,8 @@ type packageResult struct {
 	Seconds        float64          `json:"seconds"`
 	Tests          []*testResult    `json:"tests,omitempty"`
 	Unmet          []unmetAssertion `json:"unmet_assertions,omitempty"`
-	Gaps           []harness.Remark `json:"gaps,omitempty"` // why runs without a failure are no pass
+	Gaps           []harness.Remark `json:"gaps,omitempty"`  // why runs without a failure are no pass
+	Races          []string         `json:"races,omitempty"` // one for each pair of places
 	Nondeterminism string           `json:"nondeterminism,omitempty"`
 	Polling        string           `json:"polling,omitempty"` // see suite.Run
 	Interrupted    bool             `json:"interrupted,omitempty"`
@@ -102,7 +103,9 @@ func (p *packageResult) addFailure(f suite.Failure, report func(suite.Failure) t
 	test := p.findTest(f.Name)
 	test.Outcome = outcomeFail
 	test.FailedRuns++
-	if test.isNew(f) {
+	f = p.omitKnownRaces(f)
+	hasNewRace := p.addRaces(f)
+	if hasNewRace || test.isNew(f) {
 		test.Failures = append(test.Failures, report(f))
 		for _, cause := range f.Causes {
 			test.causes[cause] = true
@@ -167,7 +170,7 @@ func (t *testResult) describeFailures() string {
 }
 
 func (t *testResult) describeStart() string {
-	return "cannot run here: it starts another program, " + t.Starts
+	return "needs --native: it starts another program, " + t.Starts
 }
 
 func (p *packageResult) writeText(w io.Writer) {

@@ -73,6 +73,7 @@ func runTest(args []string, stdout, stderr io.Writer) (code int, err error) {
 	}
 	c.InitDefaultHelpFlag()
 	t.defineFlags(c.Flags())
+	t.defineNativeFlags(c.Flags())
 	var testArgs []string
 	if i := slices.IndexFunc(args, func(a string) bool { return a == "-args" || a == "--args" || a == "--" }); i >= 0 {
 		args, testArgs = args[:i], args[i+1:]
@@ -201,6 +202,9 @@ func withTwoDashes(f *pflag.FlagSet, args []string) []string {
 }
 
 func (t *testCommand) testPackages(ctx context.Context, patterns []string) (results []*packageResult, err error) {
+	if err := t.checkHost(); err != nil {
+		return nil, err
+	}
 	packages, err := build.Packages(ctx, t.build, patterns)
 	if ctx.Err() != nil {
 		return nil, nil
@@ -278,11 +282,11 @@ func (t *testCommand) testPackage(ctx context.Context, p build.Package, result *
 		return err
 	}
 	s := t.suite
-	if s.Program, err = guest.Open(built.File, world.Cache()); err != nil {
+	s.Name, s.Folder = filepath.Base(p.Path)+".test", suite.Home(p.Path)
+	if err := t.openProgram(&s, built.File); err != nil {
 		return err
 	}
 	defer s.Program.Close()
-	s.Name, s.Folder = filepath.Base(p.Path)+".test", suite.Home(p.Path)
 	if s.Files, err = suite.Files(p.Path, p.Folder, p.Module); err != nil {
 		return err
 	}

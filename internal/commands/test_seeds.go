@@ -66,6 +66,7 @@ func (p *packageRun) checkDeterminism(sample *suite.Run) {
 func (p *packageRun) printEarly(_ uint64, f suite.Failure) {
 	p.progress.failed.Store(int64(p.result.FailedRuns + 1))
 	if p.result.findTest(f.Name).isNew(f) {
+		f = p.result.omitKnownRaces(f)
 		p.print(f.Report)
 		p.printed = f
 	}

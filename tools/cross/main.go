@@ -141,7 +141,7 @@ func compile(ctx context.Context, file, dir string) (string, error) {
 
 // selectWasm returns the program, or "" if it is built natively.
 func selectWasm(program string, p world.Process) string {
-	if p.Native != nil && *p.Native {
+	if p.Native != nil && *p.Native || p.Race != nil && *p.Race {
 		return ""
 	}
 	return program

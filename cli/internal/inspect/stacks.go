@@ -26,11 +26,14 @@ process and the system call in which it is blocked.
 --calls shows the stacks that wrote, synced, sent or logged something, up to the chosen step. --of shows those behind one
 step: the calls that led to a packet, a sync or a fact, and the calls made while the step was handled.
 
+--core writes a core file of a native process, and prints the Delve or gdb command that opens it. --node and --grep choose
+the process; the default is the oldest one of the node that has failed.
+
 The run is replayed, and the programs' memory is read from outside, so looking never changes a run.`
 
 func stacksCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "stacks RUN [--step K | --at TIME | --of K] [--suspects | --calls] [--node NODE] [--grep REGEXP] [--all] [--out FILE] [--json]",
+		Use:   "stacks RUN [--step K | --at TIME | --of K] [--suspects | --calls | --core FILE] [--node NODE] [--grep REGEXP] [--all] [--out FILE] [--json]",
 		Short: "Show the goroutines of real programs at any step.",
 		Long:  stacksHelp,
 		Example: a.Examples(
@@ -46,14 +49,17 @@ func stacksCommand(a *app.App) *cobra.Command {
 	of := flags.New(c, "of", "K", "show the stacks of the writes, syncs, sends and log lines behind this step", flags.Ordinal("step"))
 	calls := flags.NewBool(c, "calls", "show the stacks of all writes, syncs, sends and log lines")
 	suspects := flags.NewBool(c, "suspects", "show only the goroutines that may explain a hang")
+	core := flags.New(c, "core", "FILE", "write a core file of a native process, for Delve or gdb", flags.Path)
 	node := flags.New(c, "node", "NODE", "show this node only, such as n1", flags.NodeName)
 	pattern := flags.New(c, "grep", "REGEXP", "show only stacks with a matching function, file:line, state or logged text", flags.Regexp)
 	all := flags.NewBool(c, "all", "include the runtime's own goroutines")
 	asJSON := flags.NewJSON(c, "print JSON: one object")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		const oneMoment, atEnd = "both choose a moment", "suspects are ranked at the end of the run"
+		const noStacks = "a core file takes the place of the stacks"
 		if err := cmp.Or(flags.Exclude(c, "step", "at", oneMoment), flags.Exclude(c, "step", "of", oneMoment), flags.Exclude(c, "at", "of", oneMoment),
 			flags.Exclude(c, "suspects", "step", atEnd), flags.Exclude(c, "suspects", "at", atEnd), flags.Exclude(c, "suspects", "of", atEnd),
+			flags.Exclude(c, "core", "suspects", noStacks), flags.Exclude(c, "core", "calls", noStacks), flags.Exclude(c, "core", "of", noStacks),
 			flags.Exclude(c, "suspects", "calls", "one shows goroutines, the other system calls")); err != nil {
 			return err
 		}
@@ -74,6 +80,8 @@ func stacksCommand(a *app.App) *cobra.Command {
 			return err
 		}
 		switch {
+		case core.Given:
+			return q.writeCore(core.Value)
 		case of.Given:
 			return q.showCallsOf(of.Value)
 		case calls.Value:
@@ -127,7 +135,7 @@ func (q *stackQuery) wantsGroup(g *stacks.Group) bool {
 	return (q.all || !g.IsSystem()) && (q.pattern == nil || g.Matches(q.pattern))
 }
 
-// stacksJSON is the output of the stacks command. It has one of the three lists.
+// stacksJSON is the output of the stacks command. It has one of the three lists, or a core.
 type stacksJSON struct {
 	Scenario string `json:"scenario"`
 	Seed     uint64 `json:"seed,string"`
@@ -135,6 +143,7 @@ type stacksJSON struct {
 	Programs []ProgramJSON    `json:"programs,omitzero"`
 	Suspects []stacks.Suspect `json:"suspects,omitzero"`
 	Calls    []callJSON       `json:"calls,omitzero"`
+	Core     *coreJSON        `json:"core,omitzero"`
 }
 
 type ProgramJSON struct {

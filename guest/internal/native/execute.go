@@ -22,6 +22,7 @@ const (
 	atTimestamp             // behind rdtsc
 	atFault
 	atSpin
+	atRequest // of a GoRuntime, after which other threads are due
 )
 
 const (

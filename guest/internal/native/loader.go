@@ -115,7 +115,7 @@ func (p *process) writeInitialStack(im *image) uint64 {
 	if user.UID != user.EffectiveUID || user.GID != user.EffectiveGID {
 		secure = 1
 	}
-	auxiliary := []uint64{
+	p.space.auxiliary = []uint64{
 		auxVDSO, stub.VDSOAddress, auxMinSignalStack, minSignalStack, auxPageSize, pageSize, auxClockTicks, ticksPerSecond,
 		auxHeaders, im.main.base + im.main.Headers, auxHeaderSize, uint64(binary.Size(elf.Prog64{})), auxHeaderCount, im.main.HeaderCount,
 		auxLoaderBase, loaderBase, auxEntry, im.main.base + im.main.Entry,
@@ -123,7 +123,7 @@ func (p *process) writeInitialStack(im *image) uint64 {
 		auxSecure, secure, auxRandom, randomAddress, auxPath, pathAddress, auxPlatform, platformAddress, auxEnd, 0,
 	}
 	vectors := binary.LittleEndian.AppendUint64(nil, uint64(len(im.args)))
-	for _, vector := range [][]uint64{args, env, auxiliary} {
+	for _, vector := range [][]uint64{args, env, p.space.auxiliary} {
 		vectors, _ = binary.Append(vectors, binary.LittleEndian, vector) // fails only for other types
 	}
 	top = (top - uint64(len(vectors))) &^ (stackAlignment - 1)

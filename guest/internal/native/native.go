@@ -47,6 +47,14 @@ type Command struct {
 	Crashed func(Crash)                          // any of its processes dies of a fault or aborts
 	Entered func(number uint64, args *[6]uint64) // a system call begins
 	Traced  func(Call)                           // a system call has its result
+	Exiting func()                               // the first process is about to end, for any reason
+	// AttachRuntime is called at the first request of a Go program that seedbed has built.
+	AttachRuntime func(*kernel.Process) GoRuntime
+}
+
+// GoRuntime schedules the goroutines of one process; see package gosched.
+type GoRuntime interface {
+	Serve(args [6]uint64) (reply uint64, computed bool)
 }
 
 // Crash is the death of a process by a signal that indicates a bug.

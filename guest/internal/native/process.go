@@ -174,6 +174,9 @@ func (p *process) exit(status unix.WaitStatus) {
 	if p.zombie {
 		return
 	}
+	if exiting := p.program.command.Exiting; exiting != nil && p == p.program.root {
+		exiting()
+	}
 	p.zombie = true
 	// In Linux's order: threads release their futexes while the memory exists, stores reach their files before locks drop, and the
 	// parent hears of the end only once ports and locks are free.

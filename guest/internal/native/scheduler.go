@@ -116,7 +116,8 @@ func (s *System) runSlice(t *thread) {
 			return
 		}
 	}
-	if s.stallPeriod != 0 && s.draw(s.stallPeriod) == 0 {
+	// The holds of a goroutine schedule take the place of stalls: they can be shrunk, and turned off.
+	if s.stallPeriod != 0 && t.process.space.runtime == nil && s.draw(s.stallPeriod) == 0 {
 		t.stalledUntil = s.machine.Monotonic() + minStall<<s.draw(stallDoublings)
 	}
 }

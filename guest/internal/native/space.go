@@ -51,6 +51,9 @@ type space struct {
 	// guarded are the pages that the host may not execute, whatever their areas say, since they may ask about the CPU.
 	guarded         []uint64
 	trapsCPUQueries bool
+
+	auxiliary []uint64  // the vector with which its program started
+	runtime   GoRuntime // nil until its first request
 }
 
 // area is a range of pages that came from one mmap, and that have the same attributes.
@@ -108,7 +111,7 @@ func (a *area) commitment() uint64 {
 
 func (s *space) fork() *space {
 	child := &space{
-		host: s.host.Fork(), users: 1, areas: slices.Clone(s.areas), committed: s.committed,
+		host: s.host.Fork(), users: 1, areas: slices.Clone(s.areas), committed: s.committed, auxiliary: s.auxiliary,
 		heap: s.heap, heapStart: s.heapStart, heapEnd: s.heapEnd, guarded: slices.Clone(s.guarded), trapsCPUQueries: s.trapsCPUQueries,
 	}
 	for _, a := range s.areas {

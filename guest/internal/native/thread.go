@@ -72,7 +72,7 @@ func (t *thread) step() bool {
 	if !t.canRun() {
 		return false
 	}
-	switch t.execute() {
+	switch t.serveRuntime() {
 	case atCall:
 		t.chargeComputing()
 		t.beginCall()
@@ -83,6 +83,8 @@ func (t *thread) step() bool {
 	case atFault:
 		t.chargeComputing()
 		t.deliverFault()
+	case atRequest:
+		return false
 	case atSpin:
 		t.chargeUpTo(maxPollingCost)
 		return false

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
+	"github.com/seedbed-sim/seedbed/guest/internal/native/backtrace"
+	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
 )
 
 // CheckHost returns the reason why native programs cannot run here.
@@ -36,3 +38,6 @@ func (*Program) End() error                          { return nil }
 func (*Program) Process() *kernel.Process            { return nil }
 
 func (*System) RunTurn() (bool, time.Duration) { return false, kernel.Never }
+
+func (*System) LocateInCaller(uint64) []backtrace.Frame    { return nil }
+func (*System) WriteCore(int, string) (unwind.Core, error) { return unwind.Core{}, CheckHost() }

@@ -73,7 +73,11 @@ func (n *Node) Reseed(seed uint64) {
 }
 
 // RenewBudgets gives the next test as many switches and holds as the first had.
-func (n *Node) RenewBudgets() { n.current.budgets = budgets{} }
+func (n *Node) RenewBudgets() {
+	if n.current != nil { // a native program may lack switch points
+		n.current.budgets = budgets{}
+	}
+}
 
 // CPUTime is the virtual CPU time of the latest process.
 func (n *Node) CPUTime() time.Duration {

@@ -38,6 +38,7 @@ func replay(s *harness.Scenario, plan nemesis.Plan, limit Limit, w *Watcher) (*S
 			if step.At > limit.At && shot == nil {
 				shot = &Snapshot{Moment: Moment{step.N - 1, limit.At}, Programs: w.Programs()}
 				w.OnCall = nil
+				w.dump = nil
 				w.world.Fail("the replay has reached its limit", "")
 			}
 		}

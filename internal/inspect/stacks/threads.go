@@ -7,10 +7,12 @@ import (
 
 	"github.com/seedbed-sim/seedbed/internal/contract/nativehook"
 	"github.com/seedbed-sim/seedbed/internal/inspect/unwind"
+	"github.com/seedbed-sim/seedbed/sim"
 )
 
 // watchedThreads follows the threads of a node's native programs, from its boot to its crash.
 type watchedThreads struct {
+	node    sim.NodeID
 	target  unwind.NativeTarget // may be nil
 	started Moment              // of the first system call
 	lastRan map[uint64]Moment   // by thread: its latest finished system call
@@ -33,6 +35,7 @@ func (w *Watcher) readThreads(t *watchedThreads) Program {
 	if t.target == nil {
 		return Program{}
 	}
+	w.dumpCore(t)
 	p := Program{Started: t.started, Seen: Moment{w.world.Steps(), w.world.Now()}}
 	for _, thread := range t.target.Threads() {
 		p.Goroutines = append(p.Goroutines, Goroutine{thread, cmp.Or(t.lastRan[thread.ID], p.Seen)})

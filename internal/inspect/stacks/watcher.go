@@ -50,6 +50,7 @@ type Watcher struct {
 	nodes   []*watchedNode // by NodeID; nil for nodes that run no program
 	handler uint64         // the step whose handler runs; 0 between handlers
 	err     error
+	dump    *coreDump // nil unless a core file is wanted
 }
 
 type watchedNode struct {
@@ -107,7 +108,7 @@ func (w *Watcher) watchNode(id sim.NodeID) {
 		return
 	}
 	n := &watchedNode{target: target, program: Program{Node: id, Name: id.String(), Ended: true}}
-	n.threads = &watchedThreads{lastRan: map[uint64]Moment{}}
+	n.threads = &watchedThreads{node: id, lastRan: map[uint64]Moment{}}
 	n.threads.target, _ = target.(unwind.NativeTarget)
 	*collect.Slot(&w.nodes, int(id)) = n
 	target.SetHooks(&unwind.Hooks{
@@ -117,6 +118,7 @@ func (w *Watcher) watchNode(id sim.NodeID) {
 			}
 		},
 		LastThreads: func(fatalSignal bool) { w.keepFinalThreads(n.threads, fatalSignal) },
+		NativeExit:  func() { w.dumpCore(n.threads) },
 		Exit: func(e unwind.Exit) {
 			n.program = w.readProgram(n)
 			n.program.Exit, n.runs = e, false

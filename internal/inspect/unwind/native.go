@@ -13,6 +13,16 @@ type NativeTarget interface {
 	Threads() []Goroutine
 	// RunningThreadStack returns nil unless a native thread made the latest system call.
 	RunningThreadStack() Stack
+	// WriteCore dumps the process of one of Threads.
+	WriteCore(thread int, file string) (Core, error)
+}
+
+// Core describes a core file. Its paths are the host's.
+type Core struct {
+	File       string `json:"file"`
+	Process    string `json:"process"`
+	Executable string `json:"executable"`
+	Root       string `json:"root,omitempty"` // has the libraries, unless they are the host's own
 }
 
 // Stopped is the state of a thread whose process has received SIGSTOP.

@@ -18,6 +18,8 @@ type Hooks struct {
 	// LastThreads is called while the threads of native programs can be read for the last time: before a fatal signal ends the
 	// node's program, and otherwise when its machine crashes or the run ends.
 	LastThreads func(fatalSignal bool)
+	// NativeExit is called when the first process of a native program is about to exit.
+	NativeExit func()
 }
 
 // Call is a system call.

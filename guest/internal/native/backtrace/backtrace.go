@@ -68,6 +68,12 @@ func Unwind(r cpu.Registers, p Process) []Frame {
 	return frames[:min(len(frames), maxFrames)]
 }
 
+// Locate returns the frames of one return address: the calls inlined there, and then its function.
+func Locate(address uint64, p Process) []Frame {
+	u := unwinder{process: p, registers: registers{regIP: address}}
+	return u.findCode().symbolize()
+}
+
 // DWARF's numbers of registers.
 const (
 	regBP         = 6

@@ -48,6 +48,9 @@ type Command struct {
 // IsNative reports whether the program is no WebAssembly.
 func (cmd *Command) IsNative() bool { return cmd.Source.Native }
 
+// IsGoProgram reports whether seedbed builds the executable.
+func (cmd *Command) IsGoProgram() bool { return cmd.Source.Command == "" }
+
 // ListCommands returns the commands of all nodes and bystanders, with their sidecars.
 func (c *Cluster) ListCommands() []*Command {
 	loads := collect.Map(c.Bystanders, func(b *Bystander) *Command { return b.Command })

@@ -27,15 +27,15 @@ func (c *Cluster) addPreemption(s *nemesis.Space) {
 	}
 }
 
-// listPreemptible names the machines whose goroutines a plan can switch, which needs WebAssembly.
+// listPreemptible names the machines whose goroutines a plan can switch, which needs a program that seedbed has built.
 func (c *Cluster) listPreemptible() (names []string) {
 	for _, n := range c.Nodes {
-		if slices.ContainsFunc(n.Versions, func(v *Command) bool { return !v.IsNative() }) {
+		if slices.ContainsFunc(n.Versions, (*Command).IsGoProgram) {
 			names = append(names, n.Name)
 		}
 	}
 	for _, b := range c.Bystanders {
-		if b.Autonomous && !b.IsNative() {
+		if b.Autonomous && b.IsGoProgram() {
 			names = append(names, b.Name)
 		}
 	}
@@ -48,7 +48,7 @@ func (c *Cluster) checkPlannedSwitches(p nemesis.Plan) error {
 	}
 	known := c.listPreemptible()
 	if len(known) == 0 && len(p.Preemption.Switches) > 0 {
-		return errors.New("preemption.switches: all programs are native, and their threads are scheduled by the plan's seed; remove this")
+		return errors.New("preemption.switches: all programs are commands, and their threads are scheduled by the plan's seed; remove this")
 	}
 	for i, s := range p.Preemption.Switches {
 		if !slices.Contains(known, s.Node) {

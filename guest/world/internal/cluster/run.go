@@ -67,6 +67,7 @@ func (r *Run) build(nodes []guest.Options) {
 	for i, o := range nodes {
 		r.addNode(&r.nodes[i], o, drivers)
 	}
+	c.watchRaces(r.Run)
 	running := watchPrograms(r.roster, c.watchOutput(r.roster))
 	if c.awaitsSetup() {
 		r.awaitSetup(running)

@@ -32,6 +32,7 @@ type Source struct {
 	ModuleDir     string // has the go.mod that Program is relative to; empty means Builder.Dir
 	Tags, Ldflags string
 	Native        bool   // it is no WebAssembly
+	Race          bool   // it has the race detector, which needs Native
 	Command       string // an executable on the node, in place of Program
 	ImageID       string // of the container image that has Command, if any
 
@@ -91,7 +92,7 @@ type Builder struct {
 // programKey has the build options that distinguish the programs of a spec.
 type programKey struct {
 	dir, pkg, tags, ldflags string
-	covered, native         bool
+	covered, native, race   bool
 }
 
 // NewBuilder returns a builder for the spec in a directory.
@@ -124,7 +125,7 @@ func (b *Builder) Open(ctx context.Context, s Source, at Fields) (*Program, erro
 }
 
 func (b *Builder) buildSource(ctx context.Context, s Source, at Fields) (*Program, error) {
-	o := build.Options{Dir: b.Dir, Package: s.Program, Tags: s.Tags, Ldflags: s.Ldflags, Native: s.Native, Stderr: b.Progress}
+	o := build.Options{Dir: b.Dir, Package: s.Program, Tags: s.Tags, Ldflags: s.Ldflags, Native: s.Native, Race: s.Race, Stderr: b.Progress}
 	if s.ModuleDir != "" {
 		o.Dir = joinPath(b.Dir, s.ModuleDir)
 		if _, err := os.Stat(filepath.Join(o.Dir, "go.mod")); err != nil {
@@ -186,7 +187,7 @@ func (b *Builder) buildProgram(ctx context.Context, field string, o build.Option
 	if err != nil {
 		return nil, err
 	}
-	key := programKey{o.Dir, o.Package, o.Tags, o.Ldflags, o.Counters != nil, o.Native}
+	key := programKey{o.Dir, o.Package, o.Tags, o.Ldflags, o.Counters != nil, o.Native, o.Race}
 	if program := b.opened[key]; program != nil {
 		return program, nil
 	}

@@ -1,17 +1,14 @@
 package executable
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"hash/crc32"
 	"io"
 	"maps"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
@@ -47,33 +44,9 @@ func (b *Builder) installProgram(built *build.Program, field string) (*Program, 
 	if err != nil {
 		return nil, err
 	}
-	hostPath, err := pinExecutable(content)
+	hostPath, err := cache.PinExecutable(content)
 	p.Mounts = map[string]string{nodePath: hostPath}
 	return p, err
-}
-
-// pins keeps the entries of pinExecutable reachable: a collected one would lose its lock.
-var pins sync.Map
-
-func pinExecutable(content []byte) (string, error) {
-	c, err := cache.Default()
-	if err != nil {
-		return "", err
-	}
-	sum := sha256.Sum256(content)
-	directory := filepath.Join(c.Path(cache.Programs), fmt.Sprintf("%x", sum[:10]))
-	entry, err := cache.Acquire(directory)
-	if err != nil {
-		return "", err
-	}
-	if _, pinned := pins.LoadOrStore(directory, entry); pinned {
-		defer entry.Release()
-	}
-	file, err := entry.Put("executable", content)
-	if err != nil {
-		return "", err
-	}
-	return file, os.Chmod(file, 0o755)
 }
 
 // HostPath returns the file that a path in the spec names.

@@ -1,0 +1,80 @@
+package suite
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/seedbed-sim/seedbed/guest/build"
+	"github.com/seedbed-sim/seedbed/guest/internal/native"
+	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
+)
+
+// openNative returns a function that makes suites of one build.
+func openNative(t *testing.T, o build.Options) func(filter string, env ...string) *Suite {
+	if err := native.CheckHost(); err != nil {
+		t.Skip(err)
+	}
+	o.Tests = true
+	o.Stderr = os.Stderr
+	built, err := build.Build(t.Context(), o)
+	require.NoError(t, err)
+	base := Suite{Name: "native.test", Folder: "/", Timeout: 10 * time.Minute}
+	require.NoError(t, base.OpenNative(built.File))
+	return func(filter string, env ...string) *Suite {
+		s := base
+		s.Args = []string{filter}
+		s.Env = env
+		return &s
+	}
+}
+
+func TestRaceDetector(t *testing.T) {
+	testtier.Long(t)
+	tests := openNative(t, build.Options{Package: "./testdata/dataraces", Race: true})
+	t.Run("switches order nothing", func(t *testing.T) {
+		for seed := range uint64(10) {
+			failures := tests("-test.run=UnrelatedLocks").Run(seed).Failures()
+			require.Len(t, failures, 1)
+			require.Len(t, failures[0].Races, 1)
+			assert.Regexp(t, `(?s)between dataraces_test.go:27 .* and dataraces_test.go:27 .*Write at.*Previous write at`, failures[0].Report)
+		}
+	})
+	t.Run("a race that needs a switch", func(t *testing.T) {
+		s := tests("-test.run=Claim")
+		r := s.Run(1)
+		for r.Passed() {
+			require.Less(t, r.Seed, uint64(100))
+			r = s.Run(r.Seed + 1)
+		}
+		assert.Equal(t, r.Hash, s.Run(r.Seed).Hash)
+		assert.Contains(t, s.ShrinkSchedule(r, r.Failures()[0]).String(), "before atomic.StoreInt32, at dataraces_test.go:39")
+	})
+	t.Run("long loops", func(t *testing.T) {
+		assert.Regexp(t, "data race between|concurrent map writes", tests("-test.run=LongLoops").Run(1).Report())
+	})
+	t.Run("leaks", func(t *testing.T) {
+		s := tests("-test.run=Abandoned|Blocking")
+		s.Leaks = true
+		assert.Regexp(t, `(?s)TestAbandonedSender leaves 1 goroutine.*chan send.*created by`, s.Run(1).Report())
+	})
+	t.Run("correct tests pass", func(t *testing.T) { checkPasses(t, tests("-test.run=Sound"), 8) })
+}
+
+func TestNativePreemption(t *testing.T) {
+	testtier.Nightly(t)
+	tests := openNative(t, build.Options{Package: "./testdata/races", Native: true})
+	found := map[string]bool{}
+	const bugs = 20
+	for seed := uint64(1); seed <= 1000 && len(found) < bugs; seed++ {
+		for _, f := range tests("-test.skip=Sound").Run(seed).Failures() {
+			found[f.Name] = true
+		}
+	}
+	assert.GreaterOrEqual(t, len(found), bugs, found)
+	checkPasses(t, tests("-test.skip=Sound", "FIXED=1"), 100)
+	checkPasses(t, tests("-test.run=Sound"), 30)
+}
