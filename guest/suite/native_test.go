@@ -54,7 +54,9 @@ func TestRaceDetector(t *testing.T) {
 		assert.Contains(t, s.ShrinkSchedule(r, r.Failures()[0]).String(), "before atomic.StoreInt32, at dataraces_test.go:39")
 	})
 	t.Run("long loops", func(t *testing.T) {
-		assert.Regexp(t, "data race between|concurrent map writes", tests("-test.run=LongLoops").Run(1).Report())
+		s := tests("-test.run=LongLoops")
+		s.NoPreemption = true // a hold can outlast a whole loop
+		assert.Regexp(t, "data race between|concurrent map writes", s.Run(1).Report())
 	})
 	t.Run("leaks", func(t *testing.T) {
 		s := tests("-test.run=Abandoned|Blocking")
