@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log"
 	"os"
 	"time"
@@ -18,8 +19,10 @@ const (
 	amountColumn
 )
 
-// A relay is one replication session. Only the slot remembers the position, so the next session may repeat transactions. That is
-// harmless, because HSET is idempotent.
+// positionKey has the end of the last acknowledged transaction. The slot has it too, but falls back when PostgreSQL restarts.
+const positionKey = "position"
+
+// A relay is one replication session. The next one may repeat transactions, which is harmless because HSET is idempotent.
 type relay struct {
 	view             *redis.Client
 	acknowledgeFirst bool // the bug
@@ -41,6 +44,11 @@ func runRelay(acknowledgeFirst bool) {
 func (r *relay) followSlot() error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+	saved, err := r.view.Get(ctx, positionKey).Uint64()
+	if err != nil && !errors.Is(err, redis.Nil) {
+		return err
+	}
+	r.position = pglogrepl.LSN(saved)
 	conn, err := pgconn.Connect(ctx, "replication=database") // the PG variables have the rest
 	if err != nil {
 		return err
@@ -48,9 +56,8 @@ func (r *relay) followSlot() error {
 	defer conn.Close(ctx)
 	r.conn = conn
 
-	const slotPosition = 0 // resume after the last acknowledgment
 	options := pglogrepl.StartReplicationOptions{PluginArgs: []string{"proto_version '1'", "publication_names 'orders'"}}
-	err = pglogrepl.StartReplication(ctx, conn, "relay", slotPosition, options)
+	err = pglogrepl.StartReplication(ctx, conn, "relay", r.position, options)
 	for err == nil {
 		err = r.receiveMessage()
 	}
@@ -86,7 +93,7 @@ func (r *relay) answerKeepalive(ctx context.Context, body []byte) error {
 	if r.amounts == nil {
 		r.position = max(r.position, keepalive.ServerWALEnd)
 	}
-	return r.acknowledge(ctx, r.position)
+	return r.sendStatus(ctx)
 }
 
 func (r *relay) applyChange(ctx context.Context, body []byte) error {
@@ -125,8 +132,16 @@ func (r *relay) commitTransaction(ctx context.Context, end pglogrepl.LSN) error 
 	return r.acknowledge(ctx, end)
 }
 
-// acknowledge lets the server forget all transactions up to position.
+// acknowledge has later sessions skip all transactions up to position.
 func (r *relay) acknowledge(ctx context.Context, position pglogrepl.LSN) error {
+	if err := r.view.Set(ctx, positionKey, uint64(position), redis.KeepTTL).Err(); err != nil {
+		return err
+	}
 	r.position = position
-	return pglogrepl.SendStandbyStatusUpdate(ctx, r.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: position})
+	return r.sendStatus(ctx)
+}
+
+// sendStatus lets the server discard its log up to the relay's position.
+func (r *relay) sendStatus(ctx context.Context) error {
+	return pglogrepl.SendStandbyStatusUpdate(ctx, r.conn, pglogrepl.StandbyStatusUpdate{WALWritePosition: r.position})
 }
