@@ -60,6 +60,7 @@ func TestABrokenFileGetsOneErrorWithItsLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                      ": a compose file is a mapping",
 		head + "    ports: a: b":                ":4: invalid YAML",
+		head + "   user: a\n  app: {}":          ":4: invalid YAML",
 		head + "    image: redis":               ":4: .*already defined",
 		head + "    enviroment: {}":             ":4: services.db.enviroment is an unknown field",
 		head + "    ports: 5432":                ":4: services.db.ports must be",
@@ -78,4 +79,39 @@ func TestABrokenFileGetsOneErrorWithItsLine(t *testing.T) {
 	writeFile(t, "compose.override.yml", "services:\n  db:\n    port: 1")
 	_, err := Read(".", FindFiles("."))
 	assert.ErrorContains(t, err, "compose.override.yml:3: ")
+}
+
+func TestRedisConfigKeepsItsQuoting(t *testing.T) {
+	got := translateArchive(t, txtar.Parse([]byte(`-- compose.yaml --
+services:
+  app: {image: app}
+  cache: {image: redis, command: redis-server /r.conf, volumes: ["./r.conf:/r.conf"]}
+-- r.conf --
+# it's a comment
+requirepass a$b;c
+proc-title-template "{title} {port}"
+rename-command FLUSHALL ""
+rename-command KEYS ''
+client-output-buffer-limit normal 0 0 0
+client-output-buffer-limit pubsub 1 1 1
+`)), "\n")
+	for _, want := range []string{"password: a$b;c", `'"{title} {port}"'`, `FLUSHALL ""`, `KEYS "" is left out`, "normal 0 0 0 pubsub 1 1 1"} {
+		assert.Contains(t, got, want)
+	}
+}
+
+func TestAnEmptyVolumeIsNotTheCurrentDirectory(t *testing.T) {
+	s := newStage("")
+	s.files["/data"] = ""
+	assert.Empty(t, s.findOnHost("/data"))
+}
+
+func TestAMountReplacesAFileCopiedToTheRoot(t *testing.T) {
+	for range 20 { // maps have no order
+		c := &container{stage: newStage(""), program: &invocation{goBuild: goBuild{dir: "/"}}, commands: []command{nil}}
+		c.files = map[string]string{"/": "testdata", "/outbox.txtar": "/mounted"}
+		g := &Group{Files: map[string]string{}}
+		(&translator{Spec: &Spec{dir: "/"}}).setProgram(g, c)
+		require.Equal(t, "./mounted", g.Files["/outbox.txtar"])
+	}
 }

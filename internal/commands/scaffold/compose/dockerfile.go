@@ -47,6 +47,9 @@ func (s *stage) clone() *stage {
 func (s *stage) findOnHost(name string) string {
 	name = resolvePath(s.workdir, name)
 	for _, target := range slices.Backward(sortedKeys(s.files)) {
+		if s.files[target] == "" { // an empty volume
+			continue
+		}
 		rest, isBelow := cutDir(name, target)
 		if source := filepath.Join(s.files[target], rest); isBelow && (isFile(source) || isDir(source)) {
 			return source

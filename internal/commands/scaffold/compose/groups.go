@@ -67,7 +67,8 @@ func (t *translator) setInvocation(g *Group, p *invocation) {
 func (t *translator) setProgram(g *Group, c *container) {
 	p := c.program
 	t.setInvocation(g, p)
-	for target, source := range c.files {
+	for _, target := range sortedKeys(c.files) { // the root is first, so that a mount replaces its entry
+		source := c.files[target]
 		sources := map[string]string{target: source}
 		if target == "/" { // a spec cannot mount over the root
 			clear(sources)

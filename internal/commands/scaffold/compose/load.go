@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -129,10 +130,11 @@ func (t *translator) noteShellVariable(name, value string) {
 
 // compose-go's errors have neither types nor lines, but they name a path or a service, and quote the offending word.
 var (
-	errorPath   = regexp.MustCompile(`\b(services|volumes|networks|configs|secrets)([.\[][\w.\[\]-]+| must)|service "[^"]+"`)
-	errorWord   = regexp.MustCompile(`['"]([^'"]+)['"]|(\S+)$`)
-	pathElement = regexp.MustCompile(`[\w-]+`)
-	syntaxError = regexp.MustCompile(`line (\d+): (.*)`)
+	errorPath    = regexp.MustCompile(`\b(services|volumes|networks|configs|secrets)([.\[][\w.\[\]-]+| must)|service "[^"]+"`)
+	errorWord    = regexp.MustCompile(`['"]([^'"]+)['"]|(\S+)$`)
+	pathElement  = regexp.MustCompile(`[\w-]+`)
+	syntaxPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
+	syntaxError  = regexp.MustCompile(`line (\d+): (.*)`)
 )
 
 // locateError prefixes an error of compose-go with the file and the line that fit it best.
@@ -168,7 +170,10 @@ func parseYAML(file string) (*yaml.Node, error) {
 	}
 	var document yaml.Node
 	err = yaml.Unmarshal(text, &document)
-	if err == nil && (len(document.Content) == 0 || document.Content[0].Kind != yaml.MappingNode) {
+	if err != nil {
+		return nil, fmt.Errorf("%s:%d: invalid YAML: %s", file, findSyntaxError(text), syntaxPrefix.ReplaceAllString(err.Error(), ""))
+	}
+	if len(document.Content) == 0 || document.Content[0].Kind != yaml.MappingNode {
 		err = errors.New("a compose file is a mapping; for example: services: {db: {image: postgres}}")
 	}
 	if err == nil {
@@ -181,6 +186,17 @@ func parseYAML(file string) (*yaml.Node, error) {
 		return nil, fmt.Errorf("%s:%s: invalid YAML: %s", file, match[1], match[2])
 	}
 	return nil, fmt.Errorf("%s: %w", file, err)
+}
+
+// findSyntaxError returns the line after the longest valid prefix. The parser names the start of the enclosing block, if any line.
+func findSyntaxError(text []byte) (line int) {
+	const maxLines = 2000 // each prefix is parsed anew
+	lines := slices.Collect(bytes.Lines(text))
+	valid := min(len(lines)-1, maxLines)
+	for valid > 0 && yaml.Unmarshal(slices.Concat(lines[:valid]...), new(yaml.Node)) != nil {
+		valid--
+	}
+	return valid + 1
 }
 
 // findErrorLine follows a message's path as far as it exists, and then looks for its words. depth counts the matches.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
@@ -270,21 +271,66 @@ func (t *translator) configureRedis(c *container, s *Service) {
 		case len(directives) > 0:
 			directives[len(directives)-1] = append(directives[len(directives)-1], word)
 		case path.Ext(word) == ".conf":
-			directives = splitScript(readText(c.findOnHost(word)), nil)
+			directives = splitRedisConfig(readText(c.findOnHost(word)))
 		}
 	}
 	for _, directive := range directives {
-		s.Settings[directive[0]] = directive[1:].String()
+		t.applyRedisDirective(s, strings.ToLower(directive[0]), directive[1:])
 	}
-	s.Password = s.Settings["requirepass"]
 	if strings.Contains(c.base, "bitnami") { // the official image ignores the variable
 		s.Password = cmp.Or(s.Password, c.findVariable("REDIS_PASSWORD", "VALKEY_PASSWORD"))
 	}
 	s.port = parseNumber(cmp.Or(s.Settings["port"], c.env["REDIS_PORT_NUMBER"]))
-	delete(s.Settings, "requirepass")
 	delete(s.Settings, "port")
 	t.dropSettings(s, "the service manages them", managedRedisSetting.MatchString)
 	t.dropSettings(s, "the service syncs every write", func(name string) bool { return slices.Contains(redisDurability, name) })
+}
+
+func (t *translator) applyRedisDirective(s *Service, name string, args command) {
+	value := collect.Join(args, " ", quoteRedisWord)
+	switch earlier := s.Settings[name]; {
+	case name == "requirepass":
+		s.Password = args.String()
+	case name == "client-output-buffer-limit": // one line may have several classes
+		s.Settings[name] = strings.TrimSpace(earlier + " " + args.String())
+	case name == "rename-command" && earlier != "":
+		t.notef(s.Name, "rename-command %s is left out: a setting has one value", value)
+	default:
+		s.Settings[name] = value
+	}
+}
+
+var redisWord = regexp.MustCompile(`"(\\.|[^"\\])*"|'(\\'|[^'])*'|\S+`)
+
+// splitRedisConfig returns the directives of a redis.conf. Unlike in a shell, only quotes and comments are special.
+func splitRedisConfig(text string) (directives []command) {
+	for line := range strings.Lines(text) {
+		words := redisWord.FindAllString(line, -1)
+		if comment := slices.Index(words, "#"); comment >= 0 {
+			words = words[:comment]
+		}
+		if len(words) > 0 && words[0][0] != '#' {
+			directives = append(directives, collect.Map(words, unquoteRedisWord))
+		}
+	}
+	return directives
+}
+
+func unquoteRedisWord(word string) string {
+	if word[0] == '\'' {
+		return strings.ReplaceAll(strings.TrimSuffix(word[1:], "'"), `\'`, "'")
+	}
+	if unquoted, err := strconv.Unquote(word); word[0] == '"' && err == nil {
+		return unquoted
+	}
+	return word
+}
+
+func quoteRedisWord(word string) string {
+	if word == "" || strings.ContainsAny(word, " \t\n'\"") {
+		return strconv.Quote(word)
+	}
+	return word
 }
 
 func (t *translator) configureMinIO(c *container, s *Service) {
