@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest/service"
 	"github.com/seedbed-sim/seedbed/internal/base/collect"
@@ -45,11 +46,22 @@ func (c *cluster) startChecks(instance *service.Instance) {
 }
 
 func (d *checkedDatabase) noteStatement(s Statement) {
-	d.relaxed = d.relaxed || s.Tag == "SET" && relaxesCommits.MatchString(s.SQL)
+	d.relaxed = d.relaxed || s.relaxesDurability()
 	isUnanswered := s.Tag == "" && s.Error.Code == ""
 	if s.Wrote && (s.Committed || isUnanswered) {
 		d.store.NoteWrite()
 	}
+}
+
+// relaxesDurability recognizes SET, ALTER … SET and set_config.
+func (s Statement) relaxesDurability() bool {
+	switch verb, _, _ := strings.Cut(s.Tag, " "); verb {
+	case "SET", "ALTER":
+		return relaxesCommits.MatchString(s.SQL)
+	case "SELECT":
+		return strings.Contains(s.SQL, "set_config") && relaxesCommits.MatchString(s.SQL)
+	}
+	return false
 }
 
 // noteRecovery takes a new connection as the sign of a crash, since a server recovers from that of a backend without a new start.
@@ -85,9 +97,9 @@ func (d *checkedDatabase) Read(q pipeline.Query, done func(sim.Env, pipeline.Res
 	sql := fmt.Sprintf(readPrologue, quoteIdentifier(d.config.User)) + commands[0].text
 	d.queryPrimary(q.Database, sql, func(answer queryResult) {
 		d.noteRecovery()
-		if d.isDraining() {
+		if d.isDraining() { // the failover may lose what it has seen
 			answer.err = errUnavailable
-		} // the failover may lose what it has seen
+		}
 		if answer.err != nil {
 			finish(pipeline.Result{Failure: classifyFailure(answer.err), Message: answer.err.Error()})
 			return

@@ -23,3 +23,15 @@ func TestQueriesAreSplitAndClassified(t *testing.T) {
 		}
 	}
 }
+
+func TestRelaxedDurabilityIsRecognized(t *testing.T) {
+	for s, want := range map[Statement]bool{
+		{Tag: "SET", SQL: "set local synchronous_commit to off"}:                        true,
+		{Tag: "ALTER ROLE", SQL: "alter role app set synchronous_commit = off"}:         true,
+		{Tag: "SELECT 1", SQL: "select set_config('synchronous_commit', 'off', false)"}: true,
+		{Tag: "SET", SQL: "set synchronous_commit = on"}:                                false,
+		{Tag: "SELECT 1", SQL: "select * from disks where fsync = false"}:               false,
+	} {
+		assert.Equal(t, want, s.relaxesDurability(), s.SQL)
+	}
+}
