@@ -92,6 +92,8 @@ type Service struct {
 type Run struct {
 	*harness.Run
 	Nodes []sim.NodeID // in the order of Service.Nodes
+	// Aliases are Service.Aliases and those that the spec adds, for [Conn.StartTLS].
+	Aliases []string
 	// StartTime is the date that programs' clocks show at the world's time 0.
 	StartTime time.Time
 

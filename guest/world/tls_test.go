@@ -17,7 +17,7 @@ import (
 	"github.com/seedbed-sim/seedbed/trace"
 )
 
-const secureStore = "services: {s3: {buckets: logs, tls: true}}\n"
+const secureStore = "services: {s3: {buckets: logs, tls: true, aliases: minio}, kafka: {brokers: 1, tls: true, aliases: queue}}\n"
 
 func TestTLSIsTrustedDeterministicAndReadable(t *testing.T) {
 	testtier.Long(t)
@@ -26,6 +26,7 @@ func TestTLSIsTrustedDeterministicAndReadable(t *testing.T) {
 	first := runWithFaults(s)
 	require.Equal(t, checkers.Valid, first.Verdict, first.Detail)
 	assert.Subset(t, first.lines, []string{"stored: true", "hello web1", "hello web2"})
+	assert.Subset(t, first.lines, []string{"alias: true", "kafka answers 7", "kafka1 answers 7", "queue answers 7"})
 	assert.Contains(t, first.Contents, harness.Count{Name: "unsupported request: s3: plaintext at a TLS port", N: 2})
 
 	// The traces have every byte of every packet.

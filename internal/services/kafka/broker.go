@@ -52,7 +52,7 @@ func (b *broker) Timeout(env sim.Env, t sim.Timer) {
 func (b *broker) acceptTCP(conn *service.Conn) (readable func()) {
 	if c := b.cluster; c.TLS {
 		host := c.addresses[c.brokerID(b.env.ID())-1].Host
-		conn.StartTLS([]string{host, c.name}, c.run.Unsupported)
+		conn.StartTLS(append([]string{host, c.name}, c.run.Aliases...), c.run.Unsupported)
 	}
 	return b.accept(conn).serveRequests
 }

@@ -78,6 +78,7 @@ func (c *config) Open(name string) (*service.Service, error) {
 				Node: func(sim.NodeID) sim.Node {
 					n := c.newNode(r.Unsupported)
 					n.startTime = r.StartTime
+					n.aliases = r.Aliases
 					return n
 				},
 			}
@@ -103,6 +104,7 @@ type node struct {
 	config      *config
 	unsupported func(request string)
 	startTime   time.Time
+	aliases     []string
 	env         sim.Env
 	tcp         *service.Server
 	silenced    []connection // by the key of their timer

@@ -19,7 +19,7 @@ func (c *config) adviseTLS() string { return "set services." + c.name + ".tls: t
 
 func (n *node) acceptConnection(c *service.Conn) (readable func()) {
 	if n.config.TLS {
-		c.StartTLS([]string{n.config.name, "*." + n.config.name}, n.unsupported)
+		c.StartTLS(append([]string{n.config.name}, n.aliases...), n.unsupported)
 	}
 	return (&session{node: n, conn: c}).readRequests
 }

@@ -101,11 +101,13 @@ type runningService struct {
 func (r *Run) startServices(await func(name string, p harness.Progress)) {
 	for _, s := range r.cluster.Services {
 		stateOf(r.Run).ErrorAt = r.cluster.ErrorAt
-		instance := r.startService(s, &service.Run{Run: r.Run, Nodes: s.IDs, StartTime: r.cluster.Machine.StartTime, Await: await, Unsupported: func(request string) {
+		run := &service.Run{Run: r.Run, Nodes: s.IDs, Aliases: s.Aliases, StartTime: r.cluster.Machine.StartTime, Await: await}
+		run.Unsupported = func(request string) {
 			line := unsupportedRequest + s.Name + ": " + harness.Printable(symptom.Excerpt(request))
 			r.Contents.Add(line, 1)
 			r.AddHint(line)
-		}})
+		}
+		instance := r.startService(s, run)
 		for range s.IDs {
 			r.World.Add(instance.Node)
 		}

@@ -1,8 +1,9 @@
-// Secure stores an object in S3 and greets the group web, over TLS with the node's default roots and its own certificate.
+// Secure stores an object in S3, queries Kafka and greets the group web, over TLS with the node's default roots and its own certificate.
 package main
 
 import (
 	"crypto/tls"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"log"
@@ -40,5 +41,24 @@ func main() {
 	fmt.Println("stored:", call("GET", "https://logs.s3:9000/a", "") == data)
 	fmt.Println(call("GET", "https://web", ""))
 	call("GET", "http://s3:9000", "")
+	fmt.Println("alias:", call("GET", "https://minio:9000/logs/a", "") == data)
+	for _, host := range []string{"kafka", "kafka1", "queue"} {
+		fmt.Println(host, "answers", requestVersions(host))
+	}
 	time.Sleep(time.Hour)
+}
+
+// requestVersions sends ApiVersions with the correlation ID 7, and returns that of the response.
+func requestVersions(host string) int32 {
+	conn, err := tls.Dial("tcp", host+":9092", nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer conn.Close()
+	conn.Write([]byte{0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 7, 0, 0})
+	var header struct{ Size, CorrelationID int32 }
+	if err := binary.Read(conn, binary.BigEndian, &header); err != nil {
+		log.Fatal(err)
+	}
+	return header.CorrelationID
 }
