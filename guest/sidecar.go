@@ -16,6 +16,7 @@ type Sidecar struct {
 	Program *Program
 	// Options has its Args, Env, User, Memory, Line, Assert and AssertOpened. The others are the node's.
 	Options Options
+	Timeout time.Duration // after which each start is killed; 0 for none
 
 	// These may be nil.
 	Started func(env sim.Env)
@@ -30,7 +31,7 @@ type sidecarState struct {
 	Sidecar
 	execution *execution
 	running   *native.Program // nil between two starts
-	due       time.Duration   // of the next start, as a time of Elapsed, or kernel.Never
+	due       time.Duration   // of the next start or, while it runs, of its timeout: a time of Elapsed, or kernel.Never
 }
 
 func (s *sidecarState) runsSame(other Sidecar) bool {
@@ -84,8 +85,12 @@ type sidecarSupervisor struct{ *node }
 // RunTurn implements kernel.Scheduler.
 func (n sidecarSupervisor) RunTurn() (ran bool, wake time.Duration) {
 	for _, s := range n.sidecars {
-		if s.running == nil && s.due <= n.machine.Elapsed() {
+		switch {
+		case s.due > n.machine.Elapsed():
+		case s.running == nil:
 			n.startSidecar(s)
+		default:
+			n.killOverdueSidecar(s)
 		}
 	}
 	ran, wake = n.system.RunTurn()
@@ -94,17 +99,26 @@ func (n sidecarSupervisor) RunTurn() (ran bool, wake time.Duration) {
 		if s.running != nil {
 			n.reapSidecar(s)
 		}
-		if s.running == nil {
-			wake = min(wake, s.due)
-		}
+		wake = min(wake, s.due)
 	}
 	return ran, wake
 }
 
+func (n *node) killOverdueSidecar(s *sidecarState) {
+	s.due = kernel.Never
+	if s.running.End() == nil {
+		n.machine.Logf("[%s] *** the sidecar times out after %v", s.Name, s.Timeout)
+		n.system.Kill(s.running.Process().PID())
+	}
+}
+
 func (n *node) startSidecar(s *sidecarState) {
+	s.due = kernel.Never
 	if s.Done != nil && s.Done() {
-		s.due = kernel.Never
 		return
+	}
+	if s.Timeout > 0 {
+		s.due = n.machine.Elapsed() + s.Timeout
 	}
 	if s.Started != nil {
 		s.Started(n.machine.Env)

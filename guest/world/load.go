@@ -91,6 +91,9 @@ func (r *resolver) resolveClients() cluster.Load {
 		Cluster: r.cluster, Servers: r.findClientTarget(), Workloads: selection, Count: c.Count, Rate: c.Rate, Keys: c.Keys,
 		Timeout: cmp.Or(c.Timeout, defaultRequestTimeout), Lease: c.Lease, Roaming: c.Sessions == "client",
 	}
+	if common.Servers != nil {
+		common.Servers.MayMigrate = r.hasRealServers()
+	}
 	if c.hasProgram() {
 		return r.resolveClientProgram(common)
 	}

@@ -73,7 +73,11 @@ func (dir specFiles) Open(name string) (fs.File, error) {
 func (r *resolver) testsServersAlone() bool {
 	hasNodes := len(r.Groups)+len(r.Nodes)+len(r.Versions) > 0 || r.Program+r.Image != "" || r.hasCommand()
 	hasLoad := r.Clients.hasProgram() || r.Workload.hasProgram() && !r.Clients.runWorkload()
-	return !hasNodes && hasLoad && slices.ContainsFunc(r.Services, func(s Service) bool {
+	return !hasNodes && hasLoad && r.hasRealServers()
+}
+
+func (r *resolver) hasRealServers() bool {
+	return slices.ContainsFunc(r.Services, func(s Service) bool {
 		_, hasServers := s.Config.(realserver.Config)
 		return hasServers
 	})

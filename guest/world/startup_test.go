@@ -35,8 +35,11 @@ func TestFaultsWaitForAnImage(t *testing.T) {
 	assertInOrder(t, r.lines, "[ready.command] *** the sidecar exits with code 1", success, "/srv/own: of app.tar")
 	assert.Equal(t, 1, collect.Count(r.lines, func(line string) bool { return line == success }))
 
-	r = runWithFaults(d.mustOpen(spec + "ready: {command: chores sleep=50s rest}"))
+	r = runWithFaults(d.mustOpen(spec + "ready: {command: chores sleep=25s rest}"))
 	assert.Regexp(t, "n1 has not passed chores .* unknown chore rest", r.Detail)
+	r = runWithFaults(d.mustOpen(spec + "ready: {command: chores idle}"))
+	assert.Contains(t, r.Detail, "it last timed out after 30s")
+	assertInOrder(t, r.lines, "[ready.command] *** the sidecar times out after 30s", "[ready.command] *** the sidecar starts")
 	_, err := d.open(spec + "ready: {command: curl}")
 	assert.ErrorContains(t, err, "ready.command: ")
 }

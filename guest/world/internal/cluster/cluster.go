@@ -73,6 +73,9 @@ type Group struct {
 
 	MayRollBack bool
 	Independent bool // its nodes need not communicate
+	// MayMigrate marks the target of clients in a spec with a database. Its migrations could outlast the fault phase, and the run
+	// would pass without one request under faults.
+	MayMigrate bool
 	// RunsLoad marks the machine of a load, which is a node only so that faults can target it. Its Driver configures it. Such a
 	// group is the last, and has one node.
 	RunsLoad bool

@@ -134,24 +134,28 @@ func (c *Cluster) expandLaunch(l launch) (args, env []string) {
 // ExpandCommand returns a command's argv and environment, with their placeholders filled in by expand. The command's variables
 // override those of services, and an earlier service's those of a later one. Those of an image rank lowest.
 func (c *Cluster) ExpandCommand(cmd *Command, expand func(text string) string) (args, env []string) {
-	variables := map[string]string{}
-	for _, s := range slices.Backward(c.Services) {
-		if !cmd.IsServer {
-			maps.Copy(variables, s.Env)
-		}
-	}
-	maps.Copy(variables, cmd.Env)
-	if cmd.Workdir != "" {
-		variables["PWD"] = cmd.Workdir
-	}
 	args = []string{cmd.Source.Name()}
 	expanded := map[string]string{}
 	if cmd.container != nil {
 		args = append(args, cmd.container.args...)
 		maps.Copy(expanded, cmd.container.Env)
 	}
-	for name, value := range variables {
+	for _, s := range slices.Backward(c.Services) {
+		for name, value := range s.Env {
+			switch {
+			case cmd.IsServer:
+			case s.Deployment != nil: // a password may look like a placeholder
+				expanded[name] = value
+			default:
+				expanded[name] = expand(value)
+			}
+		}
+	}
+	for name, value := range cmd.Env {
 		expanded[name] = expand(value)
+	}
+	if cmd.Workdir != "" {
+		expanded["PWD"] = expand(cmd.Workdir)
 	}
 	for _, name := range slices.Sorted(maps.Keys(expanded)) {
 		env = append(env, name+"="+expanded[name])

@@ -76,9 +76,15 @@ func (in *installer) runServerSetup(m *machine, cmd *Command, setup [][]string) 
 		return in.ErrorAt(cmd.SetupFields[failed.Index], "%v; the service needs the server and a shell among its files", err)
 	}
 	if exit, exited := errors.AsType[*provision.ExitError](err); exited && exit.Output != "" {
-		return in.ErrorAt(cmd.SetupFields[failed.Index], "%s", strings.ReplaceAll(exit.Output, "\n", "\n    "))
+		return in.ErrorAt(cmd.SetupFields[failed.Index], "%s", joinErrorLines(exit.Output))
 	}
 	return in.ErrorAt(cmd.SetupFields[failed.Index], "%v", err)
+}
+
+// joinErrorLines omits the carets by which psql points into the line above, since an error in a spec is printed on one line.
+func joinErrorLines(output string) string {
+	lines := collect.Map(strings.Split(output, "\n"), strings.TrimSpace)
+	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" || line == "^" }), "; ")
 }
 
 // serverState is what a run knows of its real servers. Programs and faults wait until all their services are ready.

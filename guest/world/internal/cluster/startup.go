@@ -12,14 +12,20 @@ import (
 	"github.com/seedbed-sim/seedbed/sim"
 )
 
-// silentStartup is how long faults wait for an image that has no readiness check and listens on no port.
-const silentStartup = 10 * time.Second
+const (
+	// silentStartup is how long faults wait for an image that has no readiness check and listens on no port.
+	silentStartup = 10 * time.Second
+	// silentMigration replaces it for a group that MayMigrate. Each statement takes two simulated round trips.
+	silentMigration = 90 * time.Second
+	// probeTimeout bounds one attempt of a readiness command, as Docker does by default.
+	probeTimeout = 30 * time.Second
+)
 
-// delaysFaults is true for images and jobs. Entrypoints and migrations are rarely written to survive an interruption of their first
-// run, and a deployment would be repaired by hand, so a failure there would be a false alarm.
+// delaysFaults is true for images, jobs and servers that may migrate. Entrypoints and migrations are rarely written to survive an
+// interruption of their first run, and a deployment would be repaired by hand, so a failure there would be a false alarm.
 func (n *Node) delaysFaults() bool {
 	g := n.Group
-	return (n.Versions[0].Image != "" || g.Ready.Exit) && g.Service == nil && !g.RunsLoad && slices.Contains(g.Founders, n.ID)
+	return (n.Versions[0].Image != "" || g.Ready.Exit || g.MayMigrate) && g.Service == nil && !g.RunsLoad && slices.Contains(g.Founders, n.ID)
 }
 
 // awaitStartup postpones the plan until real servers, images and jobs are ready, unless a program says when it begins.
@@ -63,7 +69,11 @@ func (r *Run) hasInitialized(node *Node) bool {
 	}
 	state, _ := r.World.Node(n.ID).(sim.Inspector).Inspect().(guest.State)
 	isPublic := func(port uint16) bool { return !slices.Contains(state.Loopback, port) }
-	return slices.ContainsFunc(state.Listens, isPublic) || r.World.Now().Sub(n.since) >= silentStartup
+	limit := silentStartup
+	if n.Group.MayMigrate {
+		limit = silentMigration
+	}
+	return slices.ContainsFunc(state.Listens, isPublic) || r.World.Now().Sub(n.since) >= limit
 }
 
 func (r *Run) describeStartup(n *nodeState) string {
@@ -84,14 +94,18 @@ func (n *nodeState) hasCompletedJob() bool { return n.Group.Ready.Exit && n.read
 // nor its exits are checked.
 func (r *Run) describeProbe(n *nodeState, s Sidecar, o guest.Options) guest.Sidecar {
 	var lastLine string
+	var started time.Duration
 	o.Line = func(_ sim.Env, line string) { lastLine = line }
 	return guest.Sidecar{
-		Name: s.Name, Program: s.program.Code, Options: o,
-		Done: func() bool { return n.ready },
-		Ended: func(_ sim.Env, end guest.Ended) {
+		Name: s.Name, Program: s.program.Code, Options: o, Timeout: probeTimeout,
+		Started: func(env sim.Env) { started = env.Elapsed() },
+		Done:    func() bool { return n.ready },
+		Ended: func(env sim.Env, end guest.Ended) {
 			n.probeResult = fmt.Sprintf("it last exited with code %d: %s", end.Code, cmp.Or(end.Why, lastLine, "it printed nothing"))
 			if end.Code == 0 {
 				r.markReady(n)
+			} else if env.Elapsed()-started >= probeTimeout {
+				n.probeResult = "it last timed out after " + probeTimeout.String()
 			}
 		},
 	}
