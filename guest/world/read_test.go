@@ -314,7 +314,7 @@ func TestPublishedSchemaAgreesWithTheReader(t *testing.T) {
 func exampleSpecs(t *testing.T) (texts []string) {
 	t.Helper()
 	require.NoError(t, filepath.WalkDir("../../realworld", func(file string, _ fs.DirEntry, err error) error {
-		if err != nil || !harness.IsFile(file) {
+		if err != nil || !harness.IsFile(file) || filepath.Base(file) == "compose.yaml" {
 			return err
 		}
 		text, err := os.ReadFile(file)
