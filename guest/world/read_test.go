@@ -301,8 +301,10 @@ func TestPublishedSchemaAgreesWithTheReader(t *testing.T) {
 		require.NoError(t, yaml.Unmarshal([]byte(text), &value), text)
 		return resolved.Validate(value)
 	}
-	for _, text := range slices.Concat(everyForm, exampleSpecs(t)) {
+	for _, text := range everyForm {
 		mustReadText(t, text)
+	}
+	for _, text := range slices.Concat(everyForm, exampleSpecs(t)) {
 		assert.NoError(t, validate(text), text)
 	}
 	for text := range malformed {
@@ -310,13 +312,15 @@ func TestPublishedSchemaAgreesWithTheReader(t *testing.T) {
 	}
 }
 
-// exampleSpecs returns the content of all specs in realworld.
+// exampleSpecs returns the content of all specs in realworld, and checks that each can be read beside the files that it names.
 func exampleSpecs(t *testing.T) (texts []string) {
 	t.Helper()
 	require.NoError(t, filepath.WalkDir("../../realworld", func(file string, _ fs.DirEntry, err error) error {
 		if err != nil || !harness.IsFile(file) || filepath.Base(file) == "compose.yaml" {
 			return err
 		}
+		_, err = Read(file)
+		assert.NoError(t, err)
 		text, err := os.ReadFile(file)
 		texts = append(texts, string(text))
 		return err
