@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"path"
 	"slices"
 
 	"github.com/seedbed-sim/seedbed/checkers"
@@ -27,7 +28,12 @@ type Tally struct {
 }
 
 // NewTally returns a tally of no runs.
-func (s *Suite) NewTally() *Tally { return newTally(s.Name, assertions.CountSDKs(s.Program)) }
+func (s *Suite) NewTally() *Tally {
+	if s.root != nil {
+		return newTally(path.Base(s.Name), s.nativeSDKs)
+	}
+	return newTally(s.Name, assertions.CountSDKs(s.Program))
+}
 
 func newTally(name string, sdks int) *Tally {
 	heard := assertions.StateEvidence(name, harness.InEveryRun)

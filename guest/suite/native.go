@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/seedbed-sim/seedbed/guest"
+	"github.com/seedbed-sim/seedbed/guest/internal/assertions"
 	"github.com/seedbed-sim/seedbed/guest/internal/racelog"
 	"github.com/seedbed-sim/seedbed/internal/contract/preemptplan"
 	"github.com/seedbed-sim/seedbed/internal/host/cache"
@@ -31,6 +32,7 @@ func (s *Suite) OpenNative(file string) error {
 		return err
 	}
 	s.detectsRaces = slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+	s.nativeSDKs = assertions.CountExecutableSDKs(content)
 	s.Name = path.Join("/usr/local/bin", s.Name) // tests start os.Args[0] as a helper process
 	mounts := map[string]string{s.Name: hostPath}
 	s.root, err = guest.OpenRoot("", mounts)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/guest/build"
 	"github.com/seedbed-sim/seedbed/guest/internal/native"
 	"github.com/seedbed-sim/seedbed/internal/testkit/testtier"
@@ -55,8 +56,33 @@ func TestRaceDetector(t *testing.T) {
 	})
 	t.Run("long loops", func(t *testing.T) {
 		s := tests("-test.run=LongLoops")
-		s.NoPreemption = true // a hold can outlast a whole loop
+		s.NoPreemption = true // a preempted goroutine can miss the whole loop of the other
 		assert.Regexp(t, "data race between|concurrent map writes", s.Run(1).Report())
+	})
+	t.Run("long loops that a schedule separates need a longer history", func(t *testing.T) {
+		s := tests("-test.run=LongLoops", "GORACE=history_size=32")
+		for seed := range uint64(10) {
+			assert.Regexp(t, "data race between|concurrent map writes", s.Run(seed).Report())
+		}
+	})
+	t.Run("a trial gets past a counting spin", func(t *testing.T) {
+		s := tests("")
+		program, err := guest.OpenCommand(s.Name)
+		require.NoError(t, err)
+		err = program.Check(guest.Options{Root: s.root, Args: []string{s.Name, "-test.run=SpinThenExit"}})
+		assert.ErrorContains(t, err, "helper: not found")
+	})
+	t.Run("assertions must be heard", func(t *testing.T) {
+		assert.Contains(t, tests("-test.run=Assertion", "BROKEN=1").Run(1).Report(), `assertion failed: Always "it works"`)
+		s := tests("-test.run=Assertion")
+		r := s.Run(1)
+		heard := s.NewTally()
+		heard.Add(r)
+		assert.Empty(t, heard.Gaps())
+		r.assertOpens = 0
+		unheard := s.NewTally()
+		unheard.Add(r)
+		assert.Len(t, unheard.Gaps(), 1)
 	})
 	t.Run("leaks", func(t *testing.T) {
 		s := tests("-test.run=Abandoned|Blocking")

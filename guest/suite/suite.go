@@ -58,6 +58,7 @@ type Suite struct {
 
 	root         *guest.Root // nil unless the program is native
 	detectsRaces bool
+	nativeSDKs   int // counted by OpenNative, since Program knows only the executable's name
 }
 
 const (

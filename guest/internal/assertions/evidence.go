@@ -1,20 +1,29 @@
 package assertions
 
 import (
+	"bytes"
+
 	"github.com/seedbed-sim/seedbed/guest"
 	"github.com/seedbed-sim/seedbed/harness"
 )
 
 // CountSDKs returns the number of assertion packages that a program links. Each opens guest.AssertFile once, as it is initialized.
 // A build of the Antithesis SDK whose assertions are compiled out does not count.
-func CountSDKs(p *guest.Program) (count int) {
+func CountSDKs(p *guest.Program) int { return countMentionedSDKs(p.Mentions) }
+
+// CountExecutableSDKs is CountSDKs for the content of a native executable.
+func CountExecutableSDKs(content []byte) int {
+	return countMentionedSDKs(func(text string) bool { return bytes.Contains(content, []byte(text)) })
+}
+
+func countMentionedSDKs(mentions func(text string) bool) (count int) {
 	for _, sdk := range []struct{ initializer, destination string }{
 		{"github.com/antithesishq/antithesis-sdk-go/internal.init", localOutput},
 		{"github.com/seedbed-sim/seedbed/assert.init", guest.AssertFile},
 		{"github.com/seedbed-sim/seedbed/sdk.init", guest.AssertFile},
 	} {
 		// Names in the table of functions are separated by NULs, unlike string constants.
-		if p.Mentions("\x00"+sdk.initializer) && p.Mentions(sdk.destination) {
+		if mentions("\x00"+sdk.initializer) && mentions(sdk.destination) {
 			count++
 		}
 	}

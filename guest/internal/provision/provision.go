@@ -14,6 +14,7 @@ import (
 
 	"github.com/seedbed-sim/seedbed/clock"
 	"github.com/seedbed-sim/seedbed/disksim"
+	"github.com/seedbed-sim/seedbed/guest/internal/gosched"
 	"github.com/seedbed-sim/seedbed/guest/internal/kernel"
 	"github.com/seedbed-sim/seedbed/guest/internal/native"
 	"github.com/seedbed-sim/seedbed/netsim"
@@ -88,6 +89,26 @@ func (b budget) await(m *kernel.Machine, program *native.Program, calls *int) {
 	m.RunFor(b.time, func() bool { return program.End() != nil || *calls > b.calls })
 }
 
+// countCalls has a command count its system calls, including the requests of a Go runtime that seedbed has built. Those must be
+// answered as in a run, or no virtual time would pass in a loop that waits for a timer or another goroutine.
+func countCalls(c *native.Command, calls *int) {
+	c.Traced = func(native.Call) { *calls++ }
+	c.AttachRuntime = func(k *kernel.Process) native.GoRuntime {
+		return countingRuntime{runtime: &gosched.Process{Kernel: k}, calls: calls}
+	}
+}
+
+type countingRuntime struct {
+	runtime native.GoRuntime
+	calls   *int
+}
+
+// Serve implements native.GoRuntime.
+func (r countingRuntime) Serve(args [6]uint64) (reply uint64, computed bool) {
+	*r.calls++
+	return r.runtime.Serve(args)
+}
+
 // Shells, env and dynamic loaders exit with these codes if they cannot start a program.
 const (
 	exitNotExecutable = 126
@@ -108,7 +129,7 @@ func TryCommand(m *kernel.Machine, c native.Command) (hostPath string, err error
 	var output outputTail
 	var calls int
 	c.Stdout, c.Stderr = &output, &output
-	c.Traced = func(native.Call) { calls++ }
+	countCalls(&c, &calls)
 	c.ComputeTime = time.Second
 	program, err := system.Start(c)
 	if err != nil {

@@ -131,7 +131,7 @@ func runToCompletion(m *kernel.Machine, system *native.System, c native.Command)
 	var output outputTail
 	var calls int
 	c.Stdout, c.Stderr = &output, &output
-	c.Traced = func(native.Call) { calls++ }
+	countCalls(&c, &calls)
 	program, err := system.Start(c)
 	if err != nil {
 		return &ExecError{Cause: err}
