@@ -42,8 +42,11 @@ func runShop() {
 	}
 	for range time.Tick(orderInterval) {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
-		if _, err := pool.Exec(ctx, `insert into orders (amount) values ($1)`, rand.IntN(100)); err != nil {
+		order := rand.Int64()
+		if _, err := pool.Exec(ctx, `insert into orders values ($1, $2)`, order, rand.IntN(100)); err != nil {
 			log.Print(err)
+		} else {
+			log.Printf("accepted %d", order)
 		}
 		cancel()
 	}

@@ -1,3 +1,3 @@
-create table orders (id bigserial primary key, amount integer not null);
+create table orders (id bigint primary key, amount integer not null);
 create publication orders for table orders;
 select pg_create_logical_replication_slot('relay', 'pgoutput');

@@ -11,4 +11,5 @@ services:
     init: schema.sql
     settings: {wal_sender_timeout: 10s} # frees the slot of a relay that has crashed
     pipelines:
+      - {from: {log: 'accepted (\d+)'}, to: select id from orders}
       - {from: select id from orders, to: {key: orders}}

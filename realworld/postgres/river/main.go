@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"log"
+	"math/rand/v2"
 	"os"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 
 const (
 	orderInterval = 500 * time.Millisecond
+	receiptTime   = time.Second // stands for the rest of a job, such as mailing a receipt
 	timeout       = 5 * time.Second
 )
 
@@ -58,8 +60,11 @@ func (w *chargeWorker) Work(ctx context.Context, job *river.Job[charge]) error {
 	if w.idempotent {
 		statement = `insert into payments (order_id, idempotency_key) values ($1, $1) on conflict do nothing`
 	}
-	_, err := w.pool.Exec(ctx, statement, job.Args.Order)
-	return err
+	if _, err := w.pool.Exec(ctx, statement, job.Args.Order); err != nil {
+		return err
+	}
+	time.Sleep(receiptTime)
+	return nil
 }
 
 // NextRetry replaces River's backoff, which exceeds the spec's recovery time after a few attempts.
@@ -99,23 +104,25 @@ func runShop(pool *pgxpool.Pool) error {
 		return err
 	}
 	for {
-		if err := placeOrder(pool, client); err != nil {
+		order := rand.Int64()
+		if err := placeOrder(pool, client, order); err != nil {
 			log.Print(err)
+		} else {
+			log.Printf("accepted %d", order)
 		}
 		time.Sleep(orderInterval)
 	}
 }
 
 // placeOrder commits an order and its job together.
-func placeOrder(pool *pgxpool.Pool, client *river.Client[pgx.Tx]) error {
+func placeOrder(pool *pgxpool.Pool, client *river.Client[pgx.Tx], order int64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
-		var job charge
-		if err := tx.QueryRow(ctx, `insert into orders default values returning id`).Scan(&job.Order); err != nil {
+		if _, err := tx.Exec(ctx, `insert into orders values ($1)`, order); err != nil {
 			return err
 		}
-		_, err := client.InsertTx(ctx, tx, job, nil)
+		_, err := client.InsertTx(ctx, tx, charge{Order: order}, nil)
 		return err
 	})
 }

@@ -10,6 +10,7 @@ services:
     init: schema.sql
     settings: {idle_in_transaction_session_timeout: 10s} # frees the locks of a worker that is cut off
     pipelines:
+      - {from: {log: 'accepted (\d+)'}, to: select id from orders}
       - {from: select id from orders, to: select order_id from payments, guarantee: exactly-once}
     invariants:
       every job completes: {eventually: select id from river_job where state <> 'completed'}

@@ -16,6 +16,7 @@ import (
 
 const (
 	orderInterval = 500 * time.Millisecond
+	receiptTime   = time.Second // stands for the rest of a task, such as mailing a receipt
 	retryInterval = 2 * time.Second
 )
 
@@ -56,20 +57,26 @@ func runShop(broker asynq.RedisClientOpt) {
 func runWorker(broker asynq.RedisClientOpt, idempotent bool) {
 	ledger := redis.NewClient(&redis.Options{Addr: broker.Addr, MaxRetries: -1}) // retries are left to Asynq
 
-	// The handler can run again after it has taken effect: a reply may be lost, or the worker may die before Asynq records the result.
-	charge := func(ctx context.Context, task *asynq.Task) error {
-		order := string(task.Payload())
+	charge := func(ctx context.Context, order string) error {
 		if idempotent {
 			return ledger.Eval(ctx, chargeOnce, []string{"charged", "payments"}, order).Err()
 		}
 		return ledger.RPush(ctx, "payments", order).Err()
+	}
+	// The handler can run again after it has taken effect: a reply may be lost, or the worker may die before Asynq records the result.
+	handleTask := func(ctx context.Context, task *asynq.Task) error {
+		if err := charge(ctx, string(task.Payload())); err != nil {
+			return err
+		}
+		time.Sleep(receiptTime)
+		return nil
 	}
 	server := asynq.NewServer(broker, asynq.Config{
 		Concurrency: 4,
 		// The default backoff exceeds the spec's recovery time after a few attempts.
 		RetryDelayFunc: func(int, error, *asynq.Task) time.Duration { return retryInterval },
 	})
-	if err := server.Run(asynq.HandlerFunc(charge)); err != nil {
+	if err := server.Run(asynq.HandlerFunc(handleTask)); err != nil {
 		log.Fatal(err)
 	}
 }
