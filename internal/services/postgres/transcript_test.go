@@ -104,7 +104,8 @@ func TestALongStatementKeepsItsParameters(t *testing.T) {
 // FuzzTranscript checks that the spans of any two streams lie within them, and do not overlap.
 func FuzzTranscript(f *testing.F) {
 	for _, d := range listDialogues() {
-		f.Add(d.encode())
+		fromClient, fromServer := d.encode()
+		f.Add(fromClient, fromServer)
 	}
 	f.Fuzz(func(t *testing.T, requests, responses []byte) {
 		for cut := range min(len(responses), 256) {

@@ -31,7 +31,7 @@ func splitScript(script string, env map[string]string) []command {
 	for _, token := range shellToken.FindAllString(strings.ReplaceAll(script, "\\\n", " "), -1) {
 		last := &commands[len(commands)-1]
 		switch {
-		case strings.Contains("#;&|()\n", token[:1]):
+		case strings.ContainsAny(token[:1], "#;&|()\n"):
 			commands = append(commands, nil)
 			isRedirected = false
 		case isRedirected || redirection.MatchString(token):
