@@ -286,8 +286,8 @@ func TestSmallRaft(t *testing.T) {
 // volatile is what differs from run to run, or between machines: times of the wall clock, who built it.
 var volatile = regexp.MustCompile(`[\d.]+(ns|µs|ms|s) (wall|of CPU time)|by go1\S+ in \S+|\t[\d.]+s\n|\([\d.]+s\)|and [\d.]+m?s\n|go1[\w.]* \w+\n|build [0-9a-f]{12}`)
 
-// progress is what sweeps print if they take long, as they do where much else runs.
-var progress = regexp.MustCompile(`(?m)^[\dhms]+: \d+( of \d+)? seeds, \d+ failed, [\d.]+k? seeds/s; .*\n`)
+// progress matches the lines that sweep, shrink and verify print if they take long, as they do on a busy machine.
+var progress = regexp.MustCompile(`(?m)^[\dhms]+: \d+( of \d+)? (seeds, \d+ failed, |runs\b).*\n`)
 
 // session runs all commands of a document in one shell, and returns the document with what they print.
 func session(t *testing.T, doc, mine, scratch string) string {
@@ -310,7 +310,7 @@ func session(t *testing.T, doc, mine, scratch string) string {
 	var printed bytes.Buffer
 	c.Stdout, c.Stderr = &printed, &printed
 	require.True(t, endsInTime(t, c), "a command does not end; so far these have printed:\n%s", &printed)
-	results := strings.Split(progress.ReplaceAllString(printed.String(), ""), mark)[1:]
+	results := strings.Split(printed.String(), mark)[1:]
 
 	return replace(doc, func(b block) string {
 		if b.kind != "console" {
@@ -319,7 +319,7 @@ func session(t *testing.T, doc, mine, scratch string) string {
 		text := ""
 		for _, c := range exchanges(b.text) {
 			require.NotEmpty(t, results, "the session ended before: %s", c.command)
-			text += "$ " + c.command + "\n" + c.answer(back.Replace(results[0]))
+			text += "$ " + c.command + "\n" + c.answer(back.Replace(progress.ReplaceAllString(results[0], "")))
 			results = results[1:]
 		}
 		return text
