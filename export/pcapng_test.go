@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -109,11 +110,19 @@ func dissectedRequests(t *testing.T, p map[string][]string) (list []string) {
 	}
 	words := p["resp.bulk_string.value"]
 	for _, length := range p["resp.array.length"] {
-		var name, key []byte
-		var n int
-		_, err := fmt.Sscanf(length+" "+words[0]+" "+words[1], "%d %x %x", &n, &name, &key)
+		n, err := strconv.Atoi(length)
 		require.NoError(t, err)
-		list, words = append(list, strings.ToUpper(string(name))+" "+string(key)), words[n:]
+		command := make([]string, n)
+		for i := range command {
+			_, err := fmt.Sscanf(words[i], "%x", &command[i])
+			require.NoError(t, err)
+		}
+		command[0] = strings.ToUpper(command[0])
+		if command[0] == "CLIENT" {
+			command = command[:2] // labels omit the arguments of connection setup
+		}
+		list = append(list, strings.Join(command, " "))
+		words = words[n:]
 	}
 	return list
 }
