@@ -5,6 +5,7 @@ files: {/etc/mariadb.cnf: mariadb.cnf, /etc/schema.sql: schema.sql}
 user: nobody
 workdir: /data
 nodes: 1
+grace_period: 10s # SIGTERM during startup can hang the server; see README.md
 settings:
   flush_log: 1
   buffer_pool: 128M # the default; see README.md for 8M
