@@ -21,6 +21,8 @@ type project struct {
 	Server      *program // the one that clients would use; nil if there is none
 	ServerGroup string
 	IsLibrary   bool // no program of the module runs, so a client program has to use it
+
+	modelModule *module // a library without a server, which gets the model as it does without a compose file; usually nil
 }
 
 // readProject returns nil if the directory has no compose file, or if that does not help to run the program that the user has chosen.
@@ -114,6 +116,9 @@ func (p *project) addHostPrograms(o Options) error {
 	}
 	if len(chosen) == 0 {
 		p.IsLibrary = true
+		if main, err := m.chooseProgram(""); err == nil && main == nil && len(m.packages) > 0 && m.dir == o.Dir {
+			p.modelModule = m
+		}
 		p.UseLocalhost()
 		p.Server = &program{NeedsClient: true}
 		if len(p.Services) > 0 {
@@ -125,11 +130,16 @@ func (p *project) addHostPrograms(o Options) error {
 	return nil
 }
 
-func (p *project) writeSpec(dir string, out io.Writer) (next string, err error) {
+func (p *project) writeFiles(dir string, out io.Writer) (next string, err error) {
 	file := filepath.Join(dir, specFile)
 	next = "seedbed sweep " + cmdline.Quote(file)
 	if err := checkAbsent(file); err != nil {
 		return "", fmt.Errorf("%w; run it with %q", err, next)
+	}
+	if p.modelModule != nil { // first, so that its "go mod tidy" does not see the unfinished client
+		if _, err := p.modelModule.writeModel(Options{Model: DefaultModel}, out); err != nil {
+			fmt.Fprintf(out, "warning: %v\n", err)
+		}
 	}
 	fmt.Fprintf(out, "read %s\n", p.Files)
 	for _, g := range p.Groups {

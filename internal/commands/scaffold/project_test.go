@@ -36,6 +36,17 @@ func TestProgramsBesideBackingServices(t *testing.T) {
 	require.NoError(t, err, "--program needs no compose file")
 }
 
+func TestALibraryWithAComposeFileStillGetsTheModel(t *testing.T) {
+	testtier.Long(t)
+	dir := writeModule(t, nil)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "lib.go"), []byte("package lib"), 0o666))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte("services: {cache: {image: redis}}"), 0o666))
+	_, err := Init(Options{Dir: dir}, io.Discard)
+	require.NoError(t, err)
+	assert.FileExists(t, filepath.Join(dir, specFile))
+	assert.FileExists(t, filepath.Join(dir, DefaultModel, DefaultModel+"_test.go"))
+}
+
 func TestAnUnknownProtocolGetsAClientThatCompiles(t *testing.T) {
 	testtier.Long(t)
 	dir := writeModule(t, map[string]string{".": `net.Listen("tcp", ":7000")`})

@@ -54,7 +54,7 @@ func Init(o Options, out io.Writer) (next string, err error) {
 		return "", err
 	}
 	if project != nil {
-		return project.writeSpec(o.Dir, out)
+		return project.writeFiles(o.Dir, out)
 	}
 	m, err := loadModule(o.Dir)
 	if err != nil {
